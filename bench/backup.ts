@@ -1,4 +1,4 @@
-// Times the backup of a 1 GB volume over SSH against tar and zstd, on an unlimited link and at 100 Mbit/s.
+// Times the backup of a 1 GB volume over SSH against tar and zstd, with unlimited bandwidth and at 100 Mbit/s.
 // BENCH_BACKUP_MB sets another size for a trial run, which does not replace the recorded results.
 import '../src/main/core/platform/smallHeap.ts'
 import { execFile, execFileSync } from 'node:child_process'
@@ -97,9 +97,9 @@ async function measure(methods: readonly Method[], rounds: number): Promise<stri
       const { folder } = result.method
       rmSync(folder, { recursive: true, force: true })
       mkdirSync(folder, { recursive: true })
-      const before = process.memoryUsage.rss()
+      const initialRss = process.memoryUsage.rss()
       const sampler = setInterval(() => {
-        result.memory = Math.max(result.memory, process.memoryUsage.rss() - before)
+        result.memory = Math.max(result.memory, process.memoryUsage.rss() - initialRss)
       }, 50)
       const start = performance.now()
       await result.method.backUp().finally(() => clearInterval(sampler))
@@ -161,7 +161,7 @@ function sshMethod(name: string, command: string, lab: BenchLab, parent: string)
     name,
     folder,
     isApp: false,
-    // Like Swarmdeck, it waits until the file is on the disk.
+    // Sync the file to disk, because Swarmdeck does too.
     backUp: async () =>
       void (await promisify(execFile)('sh', ['-ec', `${ssh} ${command} >data.tar.zst; sync data.tar.zst`], {
         cwd: folder,

@@ -28,7 +28,7 @@ const files = filesTagged('core').filter((file) => !isSpec(file))
 const core = useLab
   ? part('lab', () => onLab((env) => vitest('lab', ['lab'], { env, files, tag: 'core', grep })))
   : Promise.resolve()
-// The longest part starts first. It often waits for programs that it started, and the other parts use that time.
+// Start the unit tests first, because they take longest. Other parts run while they wait for child processes.
 const unit = prepared.then(() => part('unit', () => vitest('unit', ['node', 'renderer'], { grep })))
 await Promise.all([
   // Each additional checker repeats much of the work: the default of four takes twice the CPU time.
@@ -53,7 +53,7 @@ async function testBuild(): Promise<void> {
 
 /** Demo specs start immediately. Lab specs run in parallel with them, once the other lab tests have finished. */
 async function runSpecs(hosts: SpecHosts): Promise<void> {
-  // Windows on one display would take the focus and the clipboard from each other.
+  // Without virtual displays, run one spec at a time, because parallel windows would share focus and the clipboard.
   const workers = needsVirtualDisplay() ? Math.min(availableParallelism(), 4) : 1
   await Promise.all([
     part('e2e', () => playwright('demo', hosts, { tag: 'core', engine: 'demo', grep, show: true, workers })),

@@ -37,7 +37,7 @@ export function fileJob(run: TestRun, file: string, { engine, ...filter }: FileO
   }
   return {
     name,
-    // A line of test takes about a second. Tests that start labs or databases take longer.
+    // Estimate one second per source line, or three for tests that start labs or databases.
     estimatedSeconds: source.split('\n').length * (lab === 'own' || bases.length > 0 ? 3 : 1),
     run: async () => {
       if (isSpec(file)) await run.build()
@@ -79,7 +79,7 @@ async function runScript(script: string): Promise<Outcome> {
 
 let displayFree: Promise<unknown> = Promise.resolve()
 
-/** Windows on the user's display would take the focus and the clipboard from each other, so they run in turn. */
+/** Runs jobs one at a time on a real display, because parallel windows would share focus and the clipboard. */
 function withDisplay(work: () => Promise<Outcome>): Promise<Outcome> {
   if (needsVirtualDisplay()) return work()
   const outcome = displayFree.then(work, work)

@@ -25,7 +25,7 @@ import { appChecks, fileChecks, type RunningApp, WAIT_TIMEOUT_MS } from './testP
 
 const STEP_TIMEOUT_MS = 2 * WAIT_TIMEOUT_MS
 
-/** These keep the app away from the keychain of the user who runs the test. */
+/** These flags stop the app from using the real keychain. */
 const keychainFlags = ['--use-mock-keychain', '--password-store=basic']
 
 const { values: options } = parseArgs({ options: { executable: { type: 'string' } } })
@@ -182,7 +182,7 @@ async function connectClient(page: Page): Promise<Client> {
 async function quitApp(child: ChildProcessWithoutNullStreams, browser: Browser): Promise<void> {
   const devTools = await browser.newBrowserCDPSession()
   const exited = once(child, 'exit')
-  // Electron quits without a response.
+  // Ignore the error, because Electron quits before it responds to this command.
   devTools.send('Browser.close').catch(() => {})
   await exited
   assert.equal(child.exitCode ?? child.signalCode, 0)

@@ -1,11 +1,12 @@
 // The checks of `npm run test:package`. They cover what packaging can break; the specs cover the app's behavior.
 import assert from 'node:assert/strict'
-import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs'
+import { chmodSync, existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { extractFile } from '@electron/asar'
 import { FuseV1Options, getCurrentFuseWire } from '@electron/fuses'
 import { type Browser, expect } from '@playwright/test'
 import type { Folders } from '../e2e/fixtures/host.ts'
+import { startDemoEngine } from '../src/demo/engine.ts'
 import type { ActionInput } from '../src/shared/actions/index.ts'
 import type { Client } from '../src/shared/contract/index.ts'
 
@@ -69,7 +70,10 @@ function checkDocuments(executable: string): void {
     assert.ok(existsSync(join(isMac ? resources : folder, file)), `${file} is missing.`)
 }
 
-/** Checks both layers of the Linux sandbox. The main process is the baseline, because a container has these layers too. */
+/**
+ * Checks both layers of the Linux sandbox. Compares against the main process, because inside a container every
+ * process already has namespaces and seccomp filters.
+ */
 async function checkSandbox({ browser }: RunningApp): Promise<void> {
   const devTools = await browser.newBrowserCDPSession()
   const { processInfo } = await devTools.send('SystemInfo.getProcessInfo')
@@ -106,7 +110,7 @@ async function checkHistoryWorker({ client, connectionId, folders }: RunningApp)
 }
 
 async function checkStackWorker({ client }: RunningApp): Promise<void> {
-  // About 70,000 characters. Files of up to 20,000 are loaded without the worker.
+  // The file has about 70,000 characters, because only files over 20,000 characters are loaded in the worker.
   const names = Array.from({ length: 2000 }, (_, index) => `web${index}`)
   const text = `services:\n${names.map((name) => `  ${name}:\n    image: nginx:1.27\n`).join('')}`
   const { services } = await client.stacks.check({
@@ -115,7 +119,24 @@ async function checkStackWorker({ client }: RunningApp): Promise<void> {
   assert.deepEqual(services.map(({ name }) => name).sort(), names.sort())
 }
 
+/** The built-in demo cannot use saved destinations, so this connects to another demo engine as an ordinary cluster. */
 async function checkEncryptionWorker(app: RunningApp): Promise<void> {
+  const engine = await startDemoEngine({ nodes: 1, services: 12, life: false })
+  try {
+    if (process.platform !== 'win32') {
+      // The app may run as another user.
+      chmodSync(dirname(engine.socketPath), 0o711)
+      chmodSync(engine.socketPath, 0o666)
+    }
+    const endpoint = { kind: 'local', socket: engine.socketPath } as const
+    const { id } = await app.client.connections.add({ name: 'package', readOnly: false, endpoint })
+    await backUpEncrypted({ ...app, connectionId: id })
+  } finally {
+    await engine.close()
+  }
+}
+
+async function backUpEncrypted(app: RunningApp): Promise<void> {
   const { client, folders } = app
   const destination = 'disk'
   const place = { kind: 'folder', path: folders.home } as const

@@ -12,13 +12,13 @@ export interface Backup {
   /** The path of its manifest at the destination. */
   readonly path: string
   readonly workload: WorkloadName
-  /** The volume, or the service of a dump. */
+  /** The volume name, or the service name for a database dump. */
   readonly name: string
   readonly node: string
   readonly createdAt: string
-  /** `manual` or the name of a rule; null if it appeared in a step that asked for no backup. */
+  /** `manual` or the name of a rule. Null if the backup appeared during a step that did not request one. */
   readonly owner: string | null
-  /** The writes found after restoring it; null if it did not restore. */
+  /** The writes found in a test restore of the backup. Null if the restore failed. */
   readonly writes: ReadonlySet<string> | null
 }
 
@@ -60,7 +60,7 @@ export class BackupLedger {
     this.#swarmdeck = swarmdeck
   }
 
-  /** Restores each new backup once. For the others, an unchanged checksum shows that they still restore. */
+  /** Test-restores each new backup. Backups that were already tested are only verified by checksum. */
   async refresh(owner: string | null): Promise<Violation[]> {
     const copies = (await listBackups(this.#swarmdeck)).flatMap((row) => row.copies)
     const good = copies.filter(

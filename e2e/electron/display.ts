@@ -22,14 +22,14 @@ export const displayPackages: RequiredPackages = {
   xclip: ['xclip'],
 }
 
-/** Root always gets a virtual display, because its own would not admit the ordinary user who runs Electron. */
+/** Root always gets a virtual display, because Electron runs as a non-root user who cannot access root's display. */
 export const needsVirtualDisplay = (): boolean =>
   process.platform === 'linux' &&
   (process.getuid?.() === 0 || !(process.env.DISPLAY || process.env.WAYLAND_DISPLAY))
 
 export async function openDisplay(): Promise<Display> {
   if (!needsVirtualDisplay()) {
-    // The app gets another HOME, so X would not find the default file.
+    // The app runs with a different HOME, so it needs the explicit path of .Xauthority.
     const env = { XAUTHORITY: process.env.XAUTHORITY ?? join(homedir(), '.Xauthority') }
     return { env, close: () => Promise.resolve() }
   }

@@ -17,7 +17,7 @@ export const electronFlags = ['--disable-gpu']
 
 export interface DesktopSession {
   readonly runtime: ElectronRuntime
-  /** The ordinary user who runs Electron. Null if that is this process's own user. */
+  /** The non-root user who runs Electron. Null if Electron runs as the current user. */
   readonly user: { readonly uid: number; readonly gid: number } | null
   /** The built app, to pass to Electron as its first argument. Build before you start the session. */
   readonly appDir: string
@@ -25,7 +25,7 @@ export interface DesktopSession {
   readonly playwrightExecutable: string | undefined
   /** An empty folder that the session's user can write to. It lasts until `close`. */
   readonly cacheDir: string
-  /** The environment of a user with this home folder on the session's display. */
+  /** Returns the environment variables for running a program on the session's display with the given home folder. */
   environment(home: string): Record<string, string>
   /** Makes the session's user the owner of these files and folders. */
   giveToUser(...paths: string[]): void
@@ -65,7 +65,7 @@ export async function startDesktopSession(): Promise<DesktopSession> {
   const environment = (home: string): Record<string, string> => {
     const env = { ...plainEnvironment(home), ...endingWithParent, ...display.env }
     if (user === null) return env
-    // These belong to root's own desktop.
+    // Drop the variables that refer to root's desktop session.
     return Object.fromEntries(
       Object.entries(env).filter(([name]) => name !== 'WAYLAND_DISPLAY' && name !== 'XDG_RUNTIME_DIR'),
     )
@@ -87,7 +87,7 @@ export async function startDesktopSession(): Promise<DesktopSession> {
   return {
     runtime: { ...original, distDir, executable },
     user,
-    // The ordinary user may not have access to the repository. Always copying keeps both cases the same.
+    // Copy the app, because the non-root user may not be able to read the repository.
     appDir: user === null ? projectDir : copyForUser(projectDir, ['package.json', 'out', 'build']),
     playwrightExecutable: process.platform === 'win32' ? undefined : launcher,
     cacheDir,

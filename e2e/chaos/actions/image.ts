@@ -128,7 +128,7 @@ async function run(
     outcome,
     async findHarm() {
       const harm: string[] = []
-      // The rule keeps running if only the polling request was interrupted.
+      // If only the test's request was interrupted, the rule is still running, so wait for it to finish.
       await retry(async () => {
         if ((await findRule(swarmdeck, ruleId))?.last?.outcome === 'running')
           throw new Error('The image rule is still running.')
@@ -146,7 +146,7 @@ async function run(
         if ((await readSettled(lab, job)).lastUpdate !== jobsBefore[index]?.lastUpdate)
           harm.push(`the ${job} job was started again`)
       await swarmdeck.data('DELETE', `/api/automation/${ruleId}`)
-      // They would change which node Swarm prefers for the workloads.
+      // Remove these services, because they would affect where Swarm schedules the workloads.
       await lab.docker(MANAGER, 'service', 'rm', SITE, ...JOBS)
       return harm
     },

@@ -6,7 +6,7 @@ import type { DemoTask } from '../objects.ts'
 import { DockerApiError } from '../dockerApiError.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 import { failTask } from '../swarm/lifecycle.ts'
-import { containerLoad } from '../swarm/load.ts'
+import { containerLoad } from '../swarm/resourceUsage.ts'
 import type { RouteResponse, RouteContext, Route } from './router.ts'
 import {
   isScratch,
@@ -176,7 +176,7 @@ function top(call: RouteContext): RouteResponse {
 
 type Program = readonly [command: string, uid: number, share: number]
 
-/** Other images get a single generic server process. */
+/** An image that is not listed here shows a single generic server process. */
 const PROGRAMS_BY_IMAGE: ReadonlyArray<readonly [image: RegExp, programs: readonly Program[]]> = [
   [
     /postgres/,

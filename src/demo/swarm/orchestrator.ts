@@ -8,7 +8,7 @@ import { parseConstraints, satisfies } from './constraints.ts'
 import { reconcileGlobalJob, reconcileReplicatedJob } from './jobs.ts'
 import { createTask, releaseTask, rejectTask, retryPending, startTask, stopTask } from './lifecycle.ts'
 import type { RolloutEnd } from './rollout.ts'
-import { isDirty } from './isDirty.ts'
+import { isDirty } from './isTaskDirty.ts'
 import { Rollout } from './rollout.ts'
 
 const NS_PER_MS = 1_000_000
@@ -146,7 +146,7 @@ export class Orchestrator {
         this.#cluster.clock.after(delayMs, again)
       return
     }
-    // A task that failed while preparing did not wait out the restart delay, so its replacement waits before preparing.
+    // If the task failed while preparing, the restart delay has not elapsed yet. Delay preparing its replacement.
     const wasWaiting = task.desired === 'ready'
     stopTask(this.#cluster, task, 'shutdown')
     const condition = policy?.Condition ?? 'any'

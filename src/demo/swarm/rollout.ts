@@ -2,7 +2,7 @@
 import type { DemoService, DemoTask } from '../objects.ts'
 import { isPastRunning } from '../objects.ts'
 import type { Cluster } from './cluster.ts'
-import { isDirty } from './isDirty.ts'
+import { isDirty } from './isTaskDirty.ts'
 import { createTask, releaseTask, startTask, stopTask } from './lifecycle.ts'
 
 const NS_PER_MS = 1_000_000
@@ -15,7 +15,7 @@ interface Replacement {
   readonly task: DemoTask
 }
 
-/** Follows `UpdateConfig` (or `RollbackConfig`): parallelism, delay, order, monitor, failure ratio. */
+/** Applies `UpdateConfig` (or `RollbackConfig`): parallelism, delay, order, monitor, failure ratio. */
 export class Rollout {
   readonly #cluster: Cluster
   readonly #service: DemoService
@@ -47,7 +47,7 @@ export class Rollout {
     this.#onEnd = onEnd
     this.#queue = [...slotKeys]
     this.#total = slotKeys.length
-    // Without a policy swarmkit goes one by one; a policy with 0 means all at once.
+    // swarmkit updates one task at a time by default. A parallelism of 0 updates all tasks at once.
     const configured = policy.Parallelism ?? 1
     this.#parallelism = configured === 0 ? Math.max(1, slotKeys.length) : configured
     this.#delayMs = (policy.Delay ?? 0) / NS_PER_MS

@@ -3,27 +3,27 @@ import type { Caller } from '../../shared/contract/index.ts'
 import type { AppDeps } from './deps.ts'
 import { openHost } from './hosts/openHost.ts'
 import type { OpenHost } from './hosts/host.ts'
-import type { LinkDeps } from './endpoints/linkDeps.ts'
-import { AllNodeLinks } from './nodeLinks/allNodeLinks.ts'
+import type { TransportDeps } from './endpoints/transportDeps.ts'
+import { AllNodeLinks } from './nodeLinks/nodeLinkManager.ts'
 import { connectNodes } from './nodeLinks/connectNodes.ts'
 import { findPinnedKeys } from './ssh/pinnedKeys.ts'
 import { WorkTracker } from './jobs/runningWork.ts'
 import { openStore, type Store } from './store/store.ts'
-import { WakeWatch } from './jobs/wakeWatch.ts'
+import { WakeDetector } from './jobs/wakeDetector.ts'
 import { Clusters, type ClusterObservers } from './state/clusters.ts'
 import { lateBinding } from './lateBinding.ts'
 
 export interface Core {
   readonly deps: AppDeps
-  /** The caller for work that Swarmdeck starts automatically. */
+  /** The caller identity for actions that Swarmdeck starts automatically. */
   readonly self: Caller
   readonly store: Store
-  readonly linkDeps: LinkDeps
+  readonly transportDeps: TransportDeps
   readonly openHost: OpenHost
   readonly clusters: Clusters
   readonly nodeLinks: AllNodeLinks
   readonly work: WorkTracker
-  readonly wake: WakeWatch
+  readonly wake: WakeDetector
 }
 
 /** Errors: `store.failed`. */
@@ -33,8 +33,8 @@ export async function openCore(
 ): Promise<Core & { close(): Promise<unknown> }> {
   const store = await openStore(deps)
   const isOnline = deps.isOnline ?? (() => true)
-  const wake = new WakeWatch(isOnline, deps.log)
-  const linkDeps: LinkDeps = {
+  const wake = new WakeDetector(isOnline, deps.log)
+  const transportDeps: TransportDeps = {
     homeDir: deps.homeDir,
     env: deps.env,
     platform: deps.platform,
@@ -57,19 +57,19 @@ export async function openCore(
       }),
   }
   const lateNodeLinks = lateBinding<AllNodeLinks>('nodeLinks')
-  const clusters = new Clusters(store, linkDeps, lateNodeLinks.get, observers)
+  const clusters = new Clusters(store, transportDeps, lateNodeLinks.get, observers)
   deps.lateSecrets
     ?.then((secrets) => store.secrets.adopt(secrets))
     .then(() => clusters.retryMissingSecrets())
     .catch((error: unknown) => deps.log('error', 'Saved secrets could not be read', { error }))
-  const open = openHost(linkDeps)
-  const nodeLinks = lateNodeLinks.set(new AllNodeLinks({ clusters, store, openHost: open, linkDeps }))
+  const open = openHost(transportDeps)
+  const nodeLinks = lateNodeLinks.set(new AllNodeLinks({ clusters, store, openHost: open, transportDeps }))
   const stopConnecting = connectNodes(clusters, nodeLinks)
   return {
     deps,
     self: { via: deps.host, user: deps.user },
     store,
-    linkDeps,
+    transportDeps,
     openHost: open,
     clusters,
     nodeLinks,

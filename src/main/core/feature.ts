@@ -1,5 +1,5 @@
 import type { Caller, Handlers } from '../../shared/contract/index.ts'
-import type { ActionTable } from './actions/define.ts'
+import type { ActionTable } from './actions/defineAction.ts'
 import type { ActionTools } from './actions/tools.ts'
 import type { Lease } from './store/lease.ts'
 
@@ -9,13 +9,16 @@ export interface Feature {
   readonly actions?: Partial<ActionTable>
   /** The common action tools that this feature supplies. */
   readonly tools?: (connection: ActionTools['connection'], caller: Caller) => Partial<ActionTools>
-  /** Starts the background jobs, which must check the lease themselves. @returns a function that stops them */
+  /**
+   * Starts the background jobs, which must check the lease themselves.
+   * @returns a function that stops them
+   */
   readonly background?: (lease: Lease) => () => void
-  /** Runs after running work has stopped. Connections stay open until a returned promise resolves or shutdown times out. */
+  /** Called at shutdown, after operations have stopped. Connections stay open until this resolves or times out. */
   readonly close?: () => void | Promise<unknown>
 }
 
-/** The intersection of one property across features. Exact keys make a missing handler, action or tool a compile error. */
+/** Combines one property of all features, so that a missing handler, action or tool is a compile error. */
 type Merged<Features, Key extends keyof Feature> = Features extends readonly [infer First, ...infer Rest]
   ? (First extends Record<Key, infer Value> ? Result<Value> : unknown) & Merged<Rest, Key>
   : unknown

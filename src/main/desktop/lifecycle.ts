@@ -40,8 +40,8 @@ export class Lifecycle {
       event.preventDefault()
       this.#ask(() => this.#confirmQuit())
     })
-    // Nobody is there to answer a question in these cases. Registered after the app is ready, the signal handlers replace
-    // Electron's own, which would end the process on a second signal.
+    // Exit without confirmation on a signal or system shutdown. Because these handlers are registered after the
+    // app is ready, they replace Electron's handlers, which would kill the process on a second signal.
     for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP']) process.on(signal, () => this.#exitNow())
     powerMonitor.on('shutdown', (event?: Electron.Event) => {
       event?.preventDefault()
@@ -81,14 +81,14 @@ export class Lifecycle {
 
   async #closeLastWindow(window: AppWindow): Promise<void> {
     const { application, tray, dataDir } = this.#deps
-    const duties = describeDuties((await application).status())
-    if (duties === null) return this.#confirmQuit()
+    const backgroundWork = describeBackgroundWork((await application).status())
+    if (backgroundWork === null) return this.#confirmQuit()
 
     if (!(await tray.ensureShown())) {
       const choice = await showMessage(window.native, {
         type: 'question',
         message: 'Quit Swarmdeck?',
-        detail: `${duties} only while it is open. This desktop has no system tray, so minimize the window to keep it running.`,
+        detail: `${backgroundWork} only while it is open. This desktop has no system tray, so minimize the window to keep it running.`,
         buttons: { cancel: 'Cancel', minimize: 'Minimize', quit: 'Quit' },
       })
       if (choice === 'minimize') window.native.minimize()
@@ -99,7 +99,7 @@ export class Lifecycle {
       const choice = await showMessage(window.native, {
         type: 'info',
         message: 'Swarmdeck keeps running in the tray',
-        detail: `${duties} while the window is closed. Use the tray icon to open it again or to quit.`,
+        detail: `${backgroundWork} while the window is closed. Use the tray icon to open it again or to quit.`,
         buttons: { ok: 'OK', quit: 'Quit Instead' },
       })
       if (this.exiting.aborted) return
@@ -142,7 +142,9 @@ export class Lifecycle {
       tray.destroy()
       const running = await application
       const showNotice = () =>
-        windows.showNotice('Canceling operations and restarting stopped services. Swarmdeck then quits.')
+        windows.showNotice(
+          'Canceling operations and restarting stopped services. Swarmdeck will quit when this is done.',
+        )
       const notice = isUserPresent && running.status().runningWork.length > 0 ? showNotice() : null
       const { unfinished } = await running.close()
       if (unfinished.length === 0) exitCode = 0
@@ -164,12 +166,12 @@ export class Lifecycle {
 }
 
 /** The start of a sentence about what stops when Swarmdeck quits, or null if nothing does. */
-function describeDuties({ enabledRules, monitoredClusters }: AppStatus): string | null {
-  const duties = [
+function describeBackgroundWork({ enabledRules, monitoredClusters }: AppStatus): string | null {
+  const backgroundWork = [
     ...(enabledRules > 0 ? ['runs your rules'] : []),
     ...(monitoredClusters > 0 ? ['checks your clusters for alerts'] : []),
   ]
-  return duties.length === 0 ? null : `Swarmdeck ${duties.join(' and ')}`
+  return backgroundWork.length === 0 ? null : `Swarmdeck ${backgroundWork.join(' and ')}`
 }
 
 function listWork(work: AppStatus['runningWork']): string {

@@ -1,8 +1,8 @@
-// What Chromium may load and do: Swarmdeck's own pages, and nothing else.
+// Restricts the Chromium session to Swarmdeck's own pages and denies unneeded permissions.
 import { protocol, session, type WebContents, type WebPreferences } from 'electron'
 import type { Assets } from '../server/assets.ts'
 
-/** Not `file:`, so that the pages have an origin and a content security policy. */
+/** A custom scheme is used instead of `file:`, so that pages have an origin and a content security policy. */
 export const APP_ORIGIN = 'app://swarmdeck'
 
 export const isAppUrl = (url: string): boolean => url === APP_ORIGIN || url.startsWith(`${APP_ORIGIN}/`)
@@ -56,7 +56,7 @@ export function waitForPageScript(timeoutMs: number): Promise<void> {
   }).then(() => webRequest.onCompleted(null))
 }
 
-/** Keeps a page from leaving the app or opening windows. Such links go to `openLink`, which decides what to open. */
+/** Keeps a page from leaving the app or opening windows. The blocked URL is passed to `openLink` instead. */
 export function restrictNavigation(contents: WebContents, openLink: (url: string) => void): void {
   contents.setWindowOpenHandler(({ url }) => {
     openLink(url)

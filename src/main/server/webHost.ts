@@ -1,5 +1,5 @@
 // The browser host's HTTP server: pages, WebSockets, REST and metrics on one port. Every request needs a valid
-// Host and Origin, and all but the pages need a token. Git webhooks are checked by signature instead.
+// Host and Origin, and everything except pages needs a token. Git webhooks are checked by signature instead.
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { hostname } from 'node:os'
 import { contract, type Handlers } from '../../shared/contract/index.ts'
@@ -10,9 +10,9 @@ import { serve } from '../../shared/rpc/server.ts'
 import type { ReceiveWebhook } from '../features/apps/index.ts'
 import type { Log } from '../core/deps.ts'
 import type { Assets } from './assets.ts'
-import { scrape } from './metrics.ts'
-import { isHostAllowed, isLoopback, isOriginAllowed } from './origin.ts'
-import { handleRestRequest } from './rest/rest.ts'
+import { scrape } from './prometheus.ts'
+import { isHostAllowed, isLoopback, isOriginAllowed } from './originChecks.ts'
+import { handleRestRequest } from './rest/handleRestRequest.ts'
 import { sendError } from './rest/response.ts'
 import {
   parseBearerToken,

@@ -21,17 +21,17 @@ export const ActiveHostContext = createContext<ActiveHost | null>(null)
 /** Null while the window shows the local instance. */
 export const useActiveHost = (): ActiveHost | null => useContext(ActiveHostContext)
 
-interface Connected {
+interface HostConnection {
   readonly backend: ConnectedApi
   readonly host: ActiveHost | null
   readonly desktop: Desktop | null
 }
 
-/** Connects the page to the Swarmdeck that this window shows. */
-export function connectToActiveHost(): Connected {
+/** Connects the page to the selected Swarmdeck instance, either local or on the always-on host. */
+export function connectToActiveHost(): HostConnection {
   const local = connectApi()
   const desktop = window.swarmdeckWire === undefined ? null : { client: local.desktop, wire: local.wire }
-  const name = restoreChoice(window)
+  const name = restoreSelectedHost(window)
   if (name === null) return { backend: local, host: null, desktop }
   const error = liveValue<AppErrorData | null>(null)
   return {
@@ -46,34 +46,40 @@ interface Page extends Pick<Window, 'localStorage' | 'addEventListener'> {
 }
 
 /**
- * Each window keeps its own choice across reloads, in session storage. Local storage holds the choice of the window that was used
- * last, which a new window and the next start inherit.
+ * Returns this window's selected host, which session storage preserves across reloads. A new window falls
+ * back to local storage, which holds the selection of the most recently used window.
  */
-export function restoreChoice(page: Page): string | null {
+export function restoreSelectedHost(page: Page): string | null {
   const name = (page.sessionStorage.getItem(STORAGE_KEY) ?? page.localStorage.getItem(STORAGE_KEY)) || null
   page.sessionStorage.setItem(STORAGE_KEY, name ?? '')
-  // A Cmd-click on macOS reaches a window without focusing it.
-  for (const event of ['focus', 'pointerdown']) page.addEventListener(event, () => shareChoice(page))
+  // Also listen for pointerdown, because a Cmd-click on macOS does not focus the window.
+  for (const event of ['focus', 'pointerdown']) page.addEventListener(event, () => saveAsDefaultHost(page))
   return name
 }
 
-function shareChoice({ localStorage, sessionStorage }: Page): void {
+function saveAsDefaultHost({ localStorage, sessionStorage }: Page): void {
   const name = sessionStorage.getItem(STORAGE_KEY)
   if (name) localStorage.setItem(STORAGE_KEY, name)
   else localStorage.removeItem(STORAGE_KEY)
 }
 
-/** Saves the page to restore when switching back. @param host null for this computer */
+/**
+ * Saves the page to restore when switching back.
+ * @param host null for this computer
+ */
 export const rememberPage = (host: string | null, path: string): void =>
   sessionStorage.setItem(lastPageKey(host), path)
 
-/** Reloads the window so that no state leaks between instances. @param path defaults to the last page visited on that host */
+/**
+ * Reloads the window so that no state leaks between instances.
+ * @param path defaults to the last page visited on that host
+ */
 export function switchHost(
   host: string | null,
   path = sessionStorage.getItem(lastPageKey(host)) ?? '/',
 ): void {
   sessionStorage.setItem(STORAGE_KEY, host ?? '')
-  shareChoice(window)
+  saveAsDefaultHost(window)
   history.replaceState(null, '', `#${path}`)
   location.reload()
 }

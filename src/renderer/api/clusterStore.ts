@@ -1,4 +1,4 @@
-// The live state of one cluster. It follows `cluster.watch` while in use and for a while afterward, so that switching
+// The live state of one cluster. It subscribes to `cluster.watch` while in use and for a while afterward, so that switching
 // between clusters does not reload everything.
 import type { AppErrorData } from '../../shared/errors.ts'
 import type { ClusterChange } from '../../shared/model/cluster.ts'
@@ -12,7 +12,7 @@ import type { TransportStatus } from './transportStatus.ts'
 export interface ClusterSnapshot extends ClusterObjects {
   readonly connection: Connection
   readonly link: LinkState
-  /** Whether everything was read at least once; until then lists may be incomplete. */
+  /** True once the initial load has finished. Until then, the lists may be incomplete. */
   readonly synced: boolean
   /** Whether updates are currently arriving. If false, `asOf` is the time of the data. */
   readonly live: boolean
@@ -24,7 +24,7 @@ export interface ClusterSnapshot extends ClusterObjects {
 export interface ClusterStore extends LiveValue<ClusterSnapshot> {
   /** Keeps the state live until the returned function is called. */
   acquire(): () => void
-  /** Applies this cluster's entry from the connection list. */
+  /** Updates the store when this cluster's entry in the connection list changes. */
   setConnection(connection: Connection, link: LinkState): void
   /** Reopens the stream and reloads the state after an error. */
   restart(): void
@@ -40,7 +40,7 @@ export interface ClusterStoreDeps {
   readonly onChanges: (connectionId: string, changes: readonly ClusterChange[]) => void
 }
 
-const LINGER_MS = 60_000
+const IDLE_CLOSE_DELAY_MS = 60_000
 /** A large swarm loads in hundreds of chunks, and rendering each of them would block the UI. */
 const LOADING_THROTTLE_MS = 300
 
@@ -51,9 +51,9 @@ export function createClusterStore(deps: ClusterStoreDeps): ClusterStore {
   let listedLink = deps.link
   let state: SnapshotState = emptySnapshot
   let streamError: AppErrorData | null = null
-  let users = 0
+  let refCount = 0
   let stopFollowing: (() => void) | null = null
-  let linger: ReturnType<typeof setTimeout> | undefined
+  let closeTimer: ReturnType<typeof setTimeout> | undefined
 
   const snapshot = liveValue<ClusterSnapshot>(buildSnapshot())
   const publish = () => snapshot.set(buildSnapshot())
@@ -69,7 +69,7 @@ export function createClusterStore(deps: ClusterStoreDeps): ClusterStore {
   const unsubscribeTransport = wire.subscribe(publish)
 
   function buildSnapshot(): ClusterSnapshot {
-    // The stream's connection state is in sync with its data. Without a stream, the connection list is more current.
+    // Prefer the connection state from the stream, which matches the data. Fall back to the connection list.
     const link = stopFollowing === null ? listedLink : (state.link ?? listedLink)
     const problem = state.problem ?? streamError
     return {
@@ -113,15 +113,15 @@ export function createClusterStore(deps: ClusterStoreDeps): ClusterStore {
     get: snapshot.get,
     subscribe: snapshot.subscribe,
     acquire() {
-      users += 1
-      clearTimeout(linger)
+      refCount += 1
+      clearTimeout(closeTimer)
       follow()
-      let held = true
+      let isAcquired = true
       return () => {
-        if (!held) return
-        held = false
-        users -= 1
-        if (users === 0) linger = setTimeout(unfollow, LINGER_MS)
+        if (!isAcquired) return
+        isAcquired = false
+        refCount -= 1
+        if (refCount === 0) closeTimer = setTimeout(unfollow, IDLE_CLOSE_DELAY_MS)
       }
     },
     setConnection(next, link) {
@@ -136,7 +136,7 @@ export function createClusterStore(deps: ClusterStoreDeps): ClusterStore {
       follow()
     },
     close() {
-      clearTimeout(linger)
+      clearTimeout(closeTimer)
       unfollow()
       batch.close()
       unsubscribeTransport()

@@ -11,7 +11,7 @@ export const keys = {
   found: ['found'] as const,
   connection: (connectionId: string) => ['c', connectionId] as const,
   stacks: (connectionId: string) => ['c', connectionId, 'stacks'] as const,
-  /** Must be the service ID rather than its name, so that cacheSync can invalidate it. */
+  /** `id` must be the service's ID, not its name, so that cacheSync can invalidate the query. */
   service: (connectionId: string, id: string) => ['c', connectionId, 'service', id] as const,
   node: (connectionId: string, id: string) => ['c', connectionId, 'node', id] as const,
   /** Swarm-wide data: settings, CA and recovery. */
@@ -79,7 +79,7 @@ export const nodeInspectQuery = (client: Client, connectionId: string, id: strin
     queryFn: ({ signal }) => client.nodes.inspect({ connectionId, node: id }, { signal }),
   })
 
-/** The impact if the node failed now. Polled, because changes to other nodes affect it without invalidating it. */
+/** The predicted impact of this node failing. Polled, because changes to other nodes do not invalidate the query. */
 export const nodeFailureQuery = (client: Client, connectionId: string, id: string) =>
   queryOptions({
     queryKey: [...keys.node(connectionId, id), 'failure'],
@@ -87,7 +87,10 @@ export const nodeFailureQuery = (client: Client, connectionId: string, id: strin
     refetchInterval: 10_000,
   })
 
-/** Single points of failure. @param services the service count. Large swarms are polled less often. */
+/**
+ * Single points of failure.
+ * @param services the service count. Large swarms are polled less often.
+ */
 export const singlePointsQuery = (client: Client, connectionId: string, services: number) =>
   queryOptions({
     queryKey: [...keys.connection(connectionId), 'singlePoints'],
@@ -102,7 +105,7 @@ export const nodeTasksQuery = (client: Client, connectionId: string, id: string)
     queryFn: ({ signal }) => client.nodes.tasks({ connectionId, node: id }, { signal }),
   })
 
-/** Host details read over the node's connection. The route is in the key because it determines which details are available. */
+/** Details of the node's host. `route` is in the query key because the available details depend on how the node is reached. */
 export const nodeMachineQuery = (client: Client, connectionId: string, id: string, route: string) =>
   queryOptions({
     // Not under the node's key, which is invalidated by every task change.
@@ -135,7 +138,7 @@ export const swarmDetailsQuery = (client: Client, connectionId: string) =>
     queryFn: ({ signal }) => client.swarm.details({ connectionId }, { signal }),
   })
 
-/** Which managers are up, and what to do about the others. */
+/** The status of each manager, with recovery advice for unreachable managers. */
 export const recoveryQuery = (client: Client, connectionId: string) =>
   queryOptions({
     queryKey: [...keys.swarm(connectionId), 'recovery'],
@@ -217,7 +220,10 @@ export const scheduleQuery = (client: Client, text: string, timeZone: string) =>
     retry: false,
   })
 
-/** How often a rule would have fired. @param rule as JSON */
+/**
+ * How often a rule would have fired.
+ * @param rule as JSON
+ */
 export const rulePreviewQuery = (client: Client, connectionId: string, rule: string) =>
   queryOptions({
     queryKey: [...keys.connection(connectionId), 'rulePreview', rule],
@@ -226,7 +232,10 @@ export const rulePreviewQuery = (client: Client, connectionId: string, rule: str
     retry: false,
   })
 
-/** Simulates an autoscaling rule against past metrics. @param when the trigger, as JSON */
+/**
+ * Simulates an autoscaling rule against past metrics.
+ * @param when the trigger, as JSON
+ */
 export const loadPreviewQuery = (
   client: Client,
   connectionId: string,

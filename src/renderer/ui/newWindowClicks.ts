@@ -1,5 +1,5 @@
-// Ctrl-click, Cmd-click and middle click for elements that lead to a page but cannot be links: table rows, tabs and SVG shapes.
-// Such an element names its page in `data-href` and handles the plain click itself.
+// Opens a new window on Ctrl-click, Cmd-click or middle-click for elements that cannot be links, such as table
+// rows, tabs and SVG shapes. These elements set `data-href` and handle normal clicks themselves.
 
 const MIDDLE_BUTTON = 1
 
@@ -15,8 +15,9 @@ export function handleNewWindowClicks(): () => void {
 }
 
 function openInNewWindow(event: MouseEvent): void {
-  const isWanted = event.type === 'click' ? event.ctrlKey || event.metaKey : event.button === MIDDLE_BUTTON
-  const page = isWanted ? findPage(event) : undefined
+  const isNewWindowClick =
+    event.type === 'click' ? event.ctrlKey || event.metaKey : event.button === MIDDLE_BUTTON
+  const page = isNewWindowClick ? findPage(event) : undefined
   if (page === undefined) return
   event.preventDefault()
   event.stopPropagation()

@@ -24,7 +24,7 @@ export const appContract = {
       secrets: z.object({
         persistent: z.boolean(),
         reason: z.string().nullable(),
-        /** Connections and registries whose unprotected passwords were deleted and are needed at the next start. */
+        /** Connections and registries whose unprotected passwords were deleted. The user must reenter them after a restart. */
         deleted: z.array(z.string()).optional(),
       }),
     }),
@@ -37,9 +37,9 @@ export const appContract = {
   background: query(
     z.void(),
     z.object({
-      /** Null if no process does. */
+      /** Null if no process is running background work. */
       by: z.enum(['desktop', 'browser']).nullable(),
-      /** True if it is this process. */
+      /** True if this process runs the background work. */
       here: z.boolean(),
       /** The host that runs Swarmdeck as a service: this computer (`here`) or the one configured in Settings. */
       alwaysOn: z

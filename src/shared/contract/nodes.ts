@@ -1,6 +1,6 @@
 // Read access to nodes, and management of the direct connection to each node.
 import { z } from 'zod'
-import { nodeFailure } from '../model/failure.ts'
+import { nodeFailure } from '../model/nodeFailure.ts'
 import { swarmNode } from '../model/node.ts'
 import { task } from '../model/task.ts'
 import { onConnection } from './cluster.ts'
@@ -49,8 +49,8 @@ export const nodesContract = {
   /** Sets a custom endpoint for the node. It is saved only if a test confirms that it reaches this node. */
   setLink: command(node.extend({ endpoint }), nodeLink, admin),
   /**
-   * Sets the node's SSH login. The address is tried directly, then through the connected manager, and is tested
-   * and saved as in `setLink`. If the secret is omitted, the saved secret for the same login is used.
+   * Sets the node's SSH credentials. The address is tried directly, then through the connected manager, and is tested
+   * and saved as in `setLink`. If the secret is omitted, the saved secret for the same account is used.
    */
   setLogin: command(node.extend({ login: sshHop }), nodeLink, admin),
   /** Removes the node's custom route, so the default routes are tried again. */

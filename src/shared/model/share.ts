@@ -157,9 +157,9 @@ export const mountedShare = z.object({
   server: z.string(),
   volumes: z.array(z.string()),
   readOnly: z.boolean(),
-  /** Why the share is not responding. Null if it is. */
+  /** Why the share is not responding. Null if the share is responding. */
   problem: z.string().nullable(),
-  /** Null while it is not responding, or if the node's login has no root access. */
+  /** Null if the share is not responding or Swarmdeck has no root access on the node. */
   totalBytes: z.number().nullable(),
   freeBytes: z.number().nullable(),
 })
@@ -168,7 +168,7 @@ export type MountedShare = z.infer<typeof mountedShare>
 type ShareSpace = Pick<MountedShare, 'totalBytes' | 'freeBytes'>
 
 const NEARLY_FULL_PERCENT = 90
-/** The last tenth of a large NAS can last for years. */
+/** A share with this much free space is not reported as nearly full, regardless of its percentage. */
 const PLENTY_FREE_BYTES = 100 * 1024 ** 3
 
 export const usedPercent = ({ totalBytes, freeBytes }: ShareSpace): number =>

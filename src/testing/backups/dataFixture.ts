@@ -8,7 +8,7 @@ import { requirementsOf, byId, manager, serviceOf, taskOf } from '../services/sw
 import { groupVolumes } from '../../main/features/storage/groupVolumes.ts'
 import { groupByVolume, volumeMounts } from '../../main/features/storage/serviceMounts.ts'
 import type { Inventory } from '../../main/features/backups/backupPlan.ts'
-import { otherMounts } from '../../main/features/backups/readData.ts'
+import { otherMounts } from '../../main/features/backups/readDataInventory.ts'
 
 export const NFS_OPTIONS = { type: 'nfs', device: ':/srv', o: 'addr=nas' }
 
@@ -36,7 +36,7 @@ export function service(
   return { raw: { ID: model.id, Spec }, model }
 }
 
-/** @param running the services whose containers use it */
+/** @param running the services whose containers use the volume */
 export const volume = (
   name: string,
   node: string,
@@ -59,7 +59,7 @@ export const volume = (
 })
 
 interface Conditions {
-  /** In addition to a running task for each running container. */
+  /** Extra tasks. A running task is already created for each running container. */
   readonly tasks?: readonly Task[]
   readonly down?: string
   /** A node that is ready, but whose volumes cannot be read. */

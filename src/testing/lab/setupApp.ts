@@ -9,7 +9,7 @@ import { actionRegistry } from '../actions/runAction.ts'
 import { toolsWith } from '../actions/toolsFixture.ts'
 import { localDeps } from '../docker/hostFixture.ts'
 import { openHost } from '../../main/core/hosts/openHost.ts'
-import { AllNodeLinks } from '../../main/core/nodeLinks/allNodeLinks.ts'
+import { AllNodeLinks } from '../../main/core/nodeLinks/nodeLinkManager.ts'
 import { Clusters } from '../../main/core/state/clusters.ts'
 import { Operations } from '../../main/features/operations/operations.ts'
 import { WorkTracker } from '../../main/core/jobs/runningWork.ts'
@@ -44,10 +44,10 @@ export async function startSetupInstance(
     },
     log: () => {},
   })
-  const linkDeps = { ...localDeps(folder), dataDir }
-  const clusters = new Clusters(store, linkDeps)
-  const open = openHost(linkDeps)
-  const nodeLinks = new AllNodeLinks({ clusters, store, openHost: open, linkDeps })
+  const transportDeps = { ...localDeps(folder), dataDir }
+  const clusters = new Clusters(store, transportDeps)
+  const open = openHost(transportDeps)
+  const nodeLinks = new AllNodeLinks({ clusters, store, openHost: open, transportDeps })
   const setups = new Setups({
     table: setupTable(store.database, () => {}),
     secrets: store.secrets,

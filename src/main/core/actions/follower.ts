@@ -3,18 +3,18 @@ import type { OperationState } from '../../../shared/model/operation.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import type { Engine } from '../docker/engine.ts'
-import { PULL_ALLOWANCE_MS } from './deadlines.ts'
+import { PULL_ALLOWANCE_MS } from './timeouts.ts'
 
 export interface FollowStatus {
   /** `running` while there is more to wait for. */
   readonly state: OperationState
   /** Null if there is nothing to count. */
   readonly progress: { readonly done: number; readonly total: number } | null
-  /** One clause. */
+  /** A short status message. */
   readonly detail: string
   /** New log lines since the last poll. */
   readonly log: readonly string[]
-  /** The cluster is temporarily unreachable; `detail` gives the reason. */
+  /** True if the cluster is temporarily unreachable. `detail` gives the reason. */
   readonly isUnreachable?: boolean
   /** How long this state may last without progress. Default: `STALL_TIMEOUT_MS`. Infinite if the follower has its own deadline. */
   readonly timeoutMs?: number
@@ -30,7 +30,7 @@ export interface Follower {
   resume(): void
 }
 
-/** Measures the time without progress. A state that was seen before is not progress, so a flapping service cannot reset it. */
+/** Measures the time without progress. Only a new state resets the timer, so a flapping service still times out. */
 export class StallTimer {
   readonly #states = new Set<string>()
   #progressAt: number | null = null
@@ -63,7 +63,7 @@ export class StallTimer {
     return nowMs - this.#progressAt
   }
 
-  /** The time since the last check does not count, because the cluster was unreachable. */
+  /** Excludes the time since the last check from the timer. Called when the cluster was unreachable. */
   skipTo(nowMs: number): void {
     if (this.#progressAt !== null) this.#progressAt += nowMs - this.#checkedAt
     this.#checkedAt = nowMs

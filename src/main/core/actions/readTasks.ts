@@ -1,11 +1,11 @@
-// Reads the tasks that an operation follows. Always uses a filter, never the full task list.
+// Reads the tasks that an operation is waiting for. Always uses a filter, never the full task list.
 import type { Task } from '../../../shared/model/task.ts'
 import type { Engine } from '../docker/engine.ts'
 import { requestJson } from '../docker/readRequests.ts'
 import { parseList } from '../docker/fieldSchemas.ts'
 import { normalizeTask, type TaskNames } from '../state/records/taskRecord.ts'
 
-/** GET /tasks with these filters. @param keep for conditions that Docker has no filter for */
+/** GET /tasks with these filters. `keep` is an additional client-side filter. */
 export async function readTasks(
   engine: Engine,
   filters: Readonly<Record<string, readonly string[]>>,

@@ -2,7 +2,7 @@
 // Running the same steps again resumes the action, because each step first checks whether it is already done.
 import { AppError } from '../../../shared/errors.ts'
 import type { OperationStep } from '../../../shared/model/operation.ts'
-import { RETRY_TIMEOUT_MS, unreachableError } from './deadlines.ts'
+import { RETRY_TIMEOUT_MS, unreachableError } from './timeouts.ts'
 import { isTransientError, runFollower } from './follow.ts'
 import type { Follower, FollowStatus } from './follower.ts'
 import type { Engine } from '../docker/engine.ts'
@@ -14,9 +14,9 @@ export interface StepProgress {
   readonly detail: string
   readonly progress?: StepStatus['progress']
   readonly log?: readonly string[]
-  /** Docker does the rest, so dependent steps can start while this step is still being followed. */
+  /** True once Docker has accepted the request. Dependent steps can then start without waiting for this step. */
   readonly isAccepted?: boolean
-  /** The cluster is temporarily unreachable; `detail` gives the reason. */
+  /** True if the cluster is temporarily unreachable. `detail` gives the reason. */
   readonly isUnreachable?: boolean
 }
 
@@ -37,7 +37,7 @@ export interface Step {
   readonly id?: string
   /** Ids of the steps that must finish first. Default: the previous step. Ready steps run in parallel. */
   readonly needs?: readonly string[]
-  /** Runs even after a failure or a stop. For steps that revert temporary changes. */
+  /** If true, the step runs even after a failure or a stop. Use it for steps that revert temporary changes. */
   readonly always?: boolean
   /** If this step throws, stop all other steps. By default, only its dependents are skipped. */
   readonly halts?: boolean
@@ -48,7 +48,7 @@ export interface Step {
 }
 
 export interface StepsSummary {
-  /** One clause about the overall progress. If missing or null, the latest step update is shown. */
+  /** A short description of the overall progress. If missing or null, the latest step update is shown. */
   now?(): string | null
   /** The result after all steps have run. A plain string means `converged`. */
   done(): string | Pick<StepStatus, 'state' | 'detail' | 'exitCode'>
@@ -313,7 +313,7 @@ class StepTracker {
     return { state: 'running', progress: this.#sum(), detail, log, steps: [...this.#list] }
   }
 
-  /** The sum for parallel steps. For sequential steps, the most recent progress. */
+  /** Returns the total progress of parallel steps, or the latest progress of sequential steps. */
   #sum(): StepStatus['progress'] {
     const counts = [...this.#progress.values()].filter((each) => each !== null)
     if (!this.#steps.some(({ needs }) => needs !== undefined))
@@ -362,16 +362,16 @@ function withStateSummary(error: unknown, stateSummary: string): AppError {
 
 /** Returns a signal that aborts some time after `signal`, so that temporary changes are reverted after a stop. */
 function delayAbort(signal: AbortSignal): { readonly signal: AbortSignal; end(): void } {
-  const late = new AbortController()
+  const delayedController = new AbortController()
   let timer: NodeJS.Timeout | undefined
   const startTimer = (): void => {
-    timer = setTimeout(() => late.abort(), CLEANUP_TIMEOUT_MS)
+    timer = setTimeout(() => delayedController.abort(), CLEANUP_TIMEOUT_MS)
     timer.unref()
   }
   if (signal.aborted) startTimer()
   else signal.addEventListener('abort', startTimer, { once: true })
   return {
-    signal: late.signal,
+    signal: delayedController.signal,
     end: () => {
       signal.removeEventListener('abort', startTimer)
       clearTimeout(timer)
@@ -439,7 +439,10 @@ const persistentFailureError = (error: AppError): AppError =>
     { hint: error.hint, cause: error, ...(error.details === undefined ? {} : { details: error.details }) },
   )
 
-/** Polls until the change finishes. @returns the final status, or null if the user stopped the operation */
+/**
+ * Polls until the change finishes.
+ * @returns the final status, or null if the user stopped the operation
+ */
 export async function* watch(
   tools: StepTools,
   signal: AbortSignal,

@@ -8,11 +8,11 @@ import type { ImageUses } from '../store/imageUses.ts'
 import type { ImageRegistry } from '../store/imageRegistry.ts'
 import type { RawSpec } from '../state/read/rawService.ts'
 import type { AcceptedAction } from './acceptedAction.ts'
-import type { ActionContext, PreviewBody } from './define.ts'
+import type { ActionContext, PreviewBody } from './defineAction.ts'
 
 /**
- * Available to every action. Features supply the second group through `Feature.tools`, so an action can use these tools without
- * importing the supplier. Tools that only one feature needs belong in that feature's `tools.ts`.
+ * Dependencies available to every action. Features provide some of them through `Feature.tools`, so actions
+ * need not import those features. A dependency that only one feature uses belongs in its own `tools.ts`.
  */
 export interface ActionTools {
   readonly connection: { readonly id: string; readonly name: string }
@@ -36,7 +36,10 @@ export interface ActionTools {
   /** The password saved with a CIFS share profile. */
   sharePassword(profileId: string): string | null
   readonly stackFile: StackFileTools
-  /** Nodes that do not respond are missing from the result. @param nodeIds all nodes if undefined */
+  /**
+   * Nodes that do not respond are missing from the result.
+   * @param nodeIds all nodes if undefined
+   */
   findVolumes(
     names: readonly string[],
     nodeIds: readonly string[] | undefined,
@@ -45,7 +48,7 @@ export interface ActionTools {
   readonly imageUses: ImageUses
   /** The in-process registry that delivers images over node connections. */
   imageRegistry(): Promise<ImageRegistry>
-  /** The image with the newest tag within `step`. Errors: `registry.refused`, `registry.unreachable`. */
+  /** Finds the newest tag in the version range that `step` allows. Errors: `registry.refused`, `registry.unreachable`. */
   newestImage(
     image: string,
     step: 'patch' | 'minor',
@@ -54,20 +57,23 @@ export interface ActionTools {
   ): Promise<string>
   /** Records temporary replica counts, such as during a drain, so that they can be restored after a crash. */
   readonly replicaJournal: ReplicaJournal
-  /** For an action that knows its changes only once it runs. Errors: `data.atRisk`. */
+  /** Throws `data.atRisk` if the changes endanger data. For actions whose changes are not known in advance. */
   readonly guardData?: (changes: readonly SpecChange[]) => Promise<void>
-  /** Points the cluster's backup rules at data that has moved. @returns the names of the changed rules */
+  /**
+   * Updates backup rules after a volume has moved.
+   * @returns the names of the changed rules
+   */
   readonly followMove: (move: DataMove) => readonly string[]
-  /** Set if the caller is a rule. */
+  /** Set if an automation rule started the action. */
   readonly imageRule?: ImageRule
 }
 
-/** The caller defaults to Swarmdeck itself. */
+/** If `caller` is omitted, actions are attributed to Swarmdeck itself. */
 export type GetTools = (connection: ActionTools['connection'], caller?: Caller) => ActionTools
 
 /** Updates a stack's file along with its service, so that the next deploy does not revert the change. */
 export interface StackFileTools {
-  /** Adds the effect on the file to a preview. */
+  /** Adds the stack file changes to an action preview. */
   preview(
     context: ActionContext,
     request: StackFileRequest,
@@ -75,7 +81,10 @@ export interface StackFileTools {
     body: PreviewBody,
     stale?: StaleFileWarning,
   ): Promise<PreviewBody>
-  /** Call before the service changes. @returns a function that writes the file, and reports failures as warnings */
+  /**
+   * Call before the service changes.
+   * @returns a function that writes the file, and reports failures as warnings
+   */
   prepareWrite(
     context: ActionContext,
     request: StackFileRequest,
@@ -97,13 +106,13 @@ export interface Pin {
   /** The service id. */
   readonly id: string
   readonly name: string
-  /** Ids of the nodes with its data; empty if it may run anywhere. */
+  /** IDs of the nodes that hold the service's data. Empty if the service can run on any node. */
   readonly nodes: readonly string[]
-  /** Added to the spec; empty if the service's own constraints are enough. */
+  /** The constraints added to the spec. Empty if the service's existing constraints already pin it. */
   readonly constraints: readonly string[]
 }
 
-/** Survives a crash, so that the next start removes the constraints. Errors: `store.failed`. */
+/** Persists temporary placement constraints, so they can be removed after a crash. Errors: `store.failed`. */
 export interface PinJournal {
   get(serviceId: string): Pin | null
   add(pin: Pin): void
@@ -116,7 +125,7 @@ export interface PinJournal {
 export interface ReplicaJournal {
   note(task: { readonly id: string; readonly name: string; readonly from: number; readonly to: number }): void
   forget(serviceId: string): void
-  /** Keeps stopped services on their nodes. */
+  /** Temporary placement constraints that make stopped services restart on the same nodes. */
   readonly pins?: PinJournal | undefined
 }
 
@@ -128,7 +137,7 @@ export interface FoundVolume {
   readonly stack: string | null
   /** Includes the driver name under the key `driver`. Passwords are omitted. */
   readonly options: Readonly<Record<string, string>>
-  /** Identifies the omitted password, so that options can be compared. */
+  /** A fingerprint of the omitted password, so that volumes with different passwords can be told apart. */
   readonly passwordMark: string
 }
 
@@ -138,16 +147,16 @@ export type VolumesByNode = ReadonlyMap<string, readonly FoundVolume[]>
 export interface NewestImageOptions {
   /** Images whose tags are skipped, with or without a digest. */
   readonly except?: readonly string[] | undefined
-  /** A preview is repeated every few seconds, so it may reuse a recent tag list. */
+  /** True for a preview, which may use a cached tag list because it repeats every few seconds. */
   readonly isPreview?: boolean
 }
 
-/** The calling rule's state from earlier runs. */
+/** State saved from earlier runs of the automation rule that started the action. */
 export interface ImageRule {
-  /** A one-time rule that has not succeeded yet. */
+  /** True if the rule runs only once and has not succeeded yet. */
   readonly isOneTime: boolean
   readonly hasSucceeded: boolean
-  /** Saves `lastImage`, and adds `rejected` to `except`, in the rule's action for this service. */
+  /** Updates the rule for this service: saves `lastImage` and adds `rejected` to the images to skip. */
   remember(service: string, memory: { readonly lastImage?: string; readonly rejected?: string }): void
 }
 
@@ -160,7 +169,7 @@ export interface SpecChange {
   readonly restarts: boolean
   /** Whether new constraints may let a waiting task start. */
   readonly placesWaitingTask?: boolean
-  /** The caller pins the service while its tasks start, so it moves only if its node cannot take them. */
+  /** True if the caller pins the service to its node. Tasks then move only if that node cannot run them. */
   readonly isPinned?: boolean
 }
 
@@ -172,9 +181,9 @@ export interface DataMove {
   readonly nodes: ReadonlyArray<{
     readonly id: string
     readonly hostname: string
-    /** How a rule should name the node. */
+    /** The value that backup rules use to refer to this node. */
     readonly reference: string
   }>
-  /** A service may still write to the old volume, so rules must cover both. */
+  /** True if a service may still write to the old volume. Backup rules must then include both volumes. */
   readonly isOldInUse: boolean
 }

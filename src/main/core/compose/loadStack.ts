@@ -7,7 +7,7 @@ import { mergeFiles } from './load/mergeFiles.ts'
 import { fileObjectsOf, networksOf, volumesOf } from './load/topLevelObjects.ts'
 import type { Path, Problems } from './load/problems.ts'
 import { ValueReader } from './load/valueReader.ts'
-import { serviceOf } from './load/service.ts'
+import { serviceOf } from './load/serviceFields.ts'
 import { at, entriesOf, type MapTree, type Span, type Tree } from './load/tree.ts'
 import { normalizeVersion, versionOf } from './load/version.ts'
 import { convertProblems } from './stackRequests.ts'
@@ -51,7 +51,7 @@ export function loadStack(source: StackSource): LoadResult {
   )
   const isComplete = problems.errors === 0 && trees.length === source.compose.length
   const file = isComplete ? buildComposeFile(loaded, versions[0]?.written ?? '') : null
-  // Single-host files get these checks after they have been adapted.
+  // Skip these checks for single-host Compose files, which must be adapted first.
   if (file !== null && isSwarmCompatible && problems.errors === 0) {
     const nearestTo = (path: Path): Span | null => nearestSpanTo(trees, path)
     reportConversionProblems(file, nearestTo, problems)

@@ -6,29 +6,29 @@ import type { Endpoint, LinkState } from '../../../shared/model/connection.ts'
 import { backoffMs, isWorthRetrying } from './backoff.ts'
 import { addressOf } from '../endpoints/endpoint.ts'
 import type { Engine } from './engine.ts'
-import type { EngineLink } from './engineLink.ts'
+import type { EngineLink } from './engineTransport.ts'
 import { startHeartbeat } from './heartbeat.ts'
-import type { LinkDeps, AuthPrompt } from '../endpoints/linkDeps.ts'
+import type { TransportDeps, AuthPrompt } from '../endpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { attributeToOffline } from './offline.ts'
 import { openLink } from './openLink.ts'
 import { waitUntilReady } from './waitUntilReady.ts'
 
-export type { LinkDeps } from '../endpoints/linkDeps.ts'
+export type { TransportDeps } from '../endpoints/transportDeps.ts'
 
-/** A resume restarts a connection attempt that is older than this: it probably started on the previous network. */
+/** After a wake or network change, restart attempts older than this, which probably used the old network. */
 const STALE_ATTEMPT_MS = 2_000
 
 export class EngineConnection {
   readonly #endpoint: Endpoint
   readonly #secrets: EndpointSecrets
-  readonly #deps: LinkDeps
+  readonly #deps: TransportDeps
   readonly #listeners = new Set<(state: LinkState) => void>()
   #state: LinkState = { state: 'idle' }
   #link: EngineLink | null = null
   #stopHeartbeat: () => void = () => {}
   #attempt: AbortController | null = null
-  /** Null once the server has prompted the user, because a restart would repeat the prompt. */
+  /** Set to null when the server prompts the user, so that the attempt is not restarted and prompts only once. */
   #attemptStartedAt: number | null = null
   readonly #stopWatchingResume: (() => void) | undefined
   #attempts = 0
@@ -42,8 +42,8 @@ export class EngineConnection {
   constructor(options: {
     endpoint: Endpoint
     secrets: EndpointSecrets
-    deps: LinkDeps
-    /** The connection worked in an earlier run of Swarmdeck, so a failure may only mean that Docker is starting. */
+    deps: TransportDeps
+    /** True if the connection worked in an earlier run of Swarmdeck. A failure may then mean Docker is starting. */
     connectedBefore?: boolean
   }) {
     this.#endpoint = options.endpoint
@@ -112,7 +112,7 @@ export class EngineConnection {
     this.#listeners.clear()
   }
 
-  /** The heartbeat checks an open connection. A failure that needs the user, such as a wrong password, is not retried. */
+  /** Reconnects after a wake or network change, unless already connected or the failure needs user input. */
   #resume(): void {
     const startedAt = this.#attempt === null ? null : this.#attemptStartedAt
     const isStale = startedAt !== null && Date.now() - startedAt > STALE_ATTEMPT_MS
@@ -221,7 +221,7 @@ export class EngineConnection {
   }
 
   #reportStep(step: string): void {
-    // A manual retry after giving up reports `connecting`, so that callers wait for it.
+    // Automatic retries stay in `reconnecting`. A manual retry reports `connecting`, so that callers wait for it.
     if (this.#state.state === 'reconnecting' && this.#lastLiveAt !== null && this.#lastError)
       this.#setReconnecting(null, this.#lastLiveAt, this.#lastError)
     else this.#setState({ state: 'connecting', since: this.#since('connecting'), step })

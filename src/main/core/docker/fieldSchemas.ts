@@ -47,7 +47,7 @@ export const list = <S extends z.ZodType>(item: S) =>
     .nullish()
     .transform((value) => value ?? [])
 
-/** Go's zero time means never. */
+/** A timestamp. Go's zero time (year 1) is treated as unset. */
 export const time = z
   .string()
   .nullish()
@@ -73,5 +73,8 @@ export const stackOf = (labels: Readonly<Record<string, string>>): string | null
 
 const anyList = list(z.unknown())
 
-/** Docker may return null for an empty list. @throws AppError `engine.failed` */
+/**
+ * Docker may return null for an empty list.
+ * @throws AppError `engine.failed`
+ */
 export const parseList = (raw: unknown, about: string): unknown[] => parseRecord(anyList, raw, about)

@@ -1,7 +1,7 @@
 // Pings Docker regularly and reports the connection as dead if neither a response nor any other data arrives.
 import { AppError } from '../../../shared/errors.ts'
-import type { EngineLink } from './engineLink.ts'
-import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import type { EngineLink } from './engineTransport.ts'
+import type { TransportDeps } from '../endpoints/transportDeps.ts'
 import { toAppError } from './toAppError.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
@@ -21,13 +21,13 @@ export const defaultHeartbeatTiming: HeartbeatTiming = {
   timeoutMs: 30_000,
 }
 
-/** After a wake, a connection is probably dead, so it gets less time to answer. */
+/** A shorter ping timeout after the computer wakes up, when the connection is probably dead. */
 const RESUME_SILENCE_MS = 2_000
 
 /**
  * @param onBeat called with each round-trip time
  * @param onDead called at most once; no callback follows it
- * @param options.onResume each resume triggers an extra ping
+ * @param options.onResume subscribes to wake and network events, each of which triggers an extra ping
  * @returns a function that stops the heartbeat
  */
 export function startHeartbeat(
@@ -37,7 +37,7 @@ export function startHeartbeat(
   {
     timing = defaultHeartbeatTiming,
     onResume,
-  }: { readonly timing?: HeartbeatTiming; readonly onResume?: LinkDeps['onResume'] } = {},
+  }: { readonly timing?: HeartbeatTiming; readonly onResume?: TransportDeps['onResume'] } = {},
 ): () => void {
   const stopped = new AbortController()
   const stop = (): void => {
@@ -93,7 +93,7 @@ async function pingWithWatchdog(
         new AppError('link.lost', `Docker has not responded for ${Math.round((now - lastDataAt) / 1000)} s.`),
       )
   }
-  // A busy event loop runs timers before it reads: setImmediate lets what has arrived be counted first.
+  // Defer the check with setImmediate, so that a busy event loop reads pending socket data first.
   const timer = setInterval(() => setImmediate(check), Math.min(500, timing.silenceMs / 4))
   try {
     return await link.ping(AbortSignal.any([signal, silent.signal]))

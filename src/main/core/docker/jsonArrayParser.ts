@@ -4,13 +4,16 @@ const [QUOTE, BACKSLASH, COMMA] = [0x22, 0x5c, 0x2c]
 const [OPEN_ARRAY, OPEN_OBJECT, CLOSE_ARRAY, CLOSE_OBJECT] = [0x5b, 0x7b, 0x5d, 0x7d]
 
 export class JsonArrayParser {
-  /** Bytes not yet returned. If the input is not an array, this ends up holding all of it. */
+  /** Unparsed bytes. If the input is not an array, the whole input is buffered here. */
   #rest: Buffer[] = []
   #depth = 0
   #inString = false
   #escaped = false
 
-  /** Returns the items that this chunk completes. @throws SyntaxError if they are not valid JSON */
+  /**
+   * Returns the items that this chunk completes.
+   * @throws SyntaxError if they are not valid JSON
+   */
   add(chunk: Buffer): unknown[] {
     const end = this.#findLastSeparator(chunk)
     if (end < 0) {
@@ -23,7 +26,10 @@ export class JsonArrayParser {
     return items
   }
 
-  /** Returns the remaining items, or the whole value if it is not an array. @throws SyntaxError */
+  /**
+   * Returns the remaining items, or the whole value if it is not an array.
+   * @throws SyntaxError
+   */
   end(): unknown {
     const text = Buffer.concat(this.#rest).toString('utf8')
     const value: unknown = JSON.parse(text.startsWith(',') ? `[${text.slice(1)}` : text)

@@ -2,7 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import type { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../docker/engine.ts'
-import type { EngineLink } from '../docker/engineLink.ts'
+import type { EngineLink } from '../docker/engineTransport.ts'
 import { SharedResource } from './sharedResource.ts'
 
 const PING_TIMEOUT_MS = 4000
@@ -42,7 +42,7 @@ export class CachedEngine {
     for (const link of this.#links()) link.setSilent(isSilent)
   }
 
-  /** Terminals stay open. */
+  /** Fails all active requests but leaves terminals open. */
   endRequests(reason: AppError): void {
     for (const link of this.#links()) link.endRequests(reason)
   }

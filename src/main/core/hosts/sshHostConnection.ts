@@ -3,13 +3,13 @@ import type { Duplex } from 'node:stream'
 import type { SshEndpoint } from '../../../shared/model/connection.ts'
 import type { TerminalSize } from '../../../shared/model/terminal.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { runAttempt } from '../docker/attempt.ts'
+import { runAttempt } from '../docker/connectionAttempt.ts'
 import { hopName } from '../endpoints/endpoint.ts'
 import type { Engine } from '../docker/engine.ts'
 import { startHeartbeat } from '../docker/heartbeat.ts'
-import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import type { TransportDeps } from '../endpoints/transportDeps.ts'
 import { connectEngineOverSsh } from '../docker/engineOverSsh.ts'
-import type { SshLink } from '../docker/sshLink.ts'
+import type { SshLink } from '../docker/sshTransport.ts'
 import type { ShellCommand } from './shellCommand.ts'
 import type { RunningCommand } from './createShell.ts'
 import { Semaphore } from '../jobs/semaphore.ts'
@@ -28,7 +28,7 @@ const MAX_LONG_RUNNING_SCRIPTS = 1
 const MAX_DIAL_STDIO_SESSIONS = 3
 /** The shorter idle timeout that applies after a long-running script exits. */
 const SHORT_IDLE_TIMEOUT_MS = 60_000
-/** Lower limits for when the cluster connection shares this SSH connection and uses the other sessions. */
+/** Reduced session limits, used if this SSH connection also carries the cluster's Docker API traffic. */
 const sharedSessionLimits = { scripts: 3, dialStdio: 1 }
 /** Terminals use script slots but must leave this many free. */
 const RESERVED_SCRIPT_SLOTS = 2
@@ -49,8 +49,8 @@ export class SshHostConnection {
   readonly #engine: CachedEngine
   readonly #onDrain: () => void
   readonly #idleMs: number
-  readonly #log: LinkDeps['log']
-  readonly #onResume: LinkDeps['onResume']
+  readonly #log: TransportDeps['log']
+  readonly #onResume: TransportDeps['onResume']
   readonly #stopIdleCheck: () => void
   #stopHeartbeat = (): void => {}
   /** Aborts when the host stops responding. */
@@ -72,7 +72,7 @@ export class SshHostConnection {
    * @param onDrain called once, when the connection stops accepting new work
    * @param idleMs how long the connection stays open after its last use
    */
-  constructor(ssh: SshLink, endpoint: SshEndpoint, deps: LinkDeps, onDrain: () => void, idleMs: number) {
+  constructor(ssh: SshLink, endpoint: SshEndpoint, deps: TransportDeps, onDrain: () => void, idleMs: number) {
     this.#ssh = ssh
     this.#endpoint = endpoint
     this.#onDrain = onDrain
@@ -120,7 +120,7 @@ export class SshHostConnection {
         () => {
           release()
           done()
-          // Nobody is viewing metrics anymore, so avoid keeping a connection to every node open.
+          // The metrics reader has stopped, so close this connection sooner if it stays idle.
           if (longRunning && Number.isFinite(this.#idleMs))
             this.#currentIdleTimeoutMs = Math.min(this.#idleMs, SHORT_IDLE_TIMEOUT_MS)
         },
@@ -180,7 +180,10 @@ export class SshHostConnection {
     }
   }
 
-  /** Returns the engine after checking that it responds. @throws AppError docker.* */
+  /**
+   * Returns the engine after checking that it responds.
+   * @throws AppError docker.*
+   */
   async engine(signal: AbortSignal): Promise<Engine> {
     const done = this.#use()
     try {

@@ -6,9 +6,9 @@ type Step = NonNullable<NewerTag['step']>
 interface Version {
   readonly tag: string
   readonly numbers: readonly number[]
-  /** What a change of each number means. Numbers beyond the end are patches. */
+  /** The upgrade level (major, minor or patch) of each version component. Extra components count as patches. */
   readonly steps: readonly Step[]
-  /** Tags are comparable if this matches: the `v` prefix, the number of components, and the variant without `alpine` and `builds`. */
+  /** The tag's format: prefix, component count and variant. Only tags with the same format are compared. */
   readonly kind: string
   /** The Alpine release, as in `-alpine3.22`. */
   readonly alpine: readonly number[]
@@ -20,16 +20,19 @@ const ALPINE = /(?<=-alpine)\d+(?:\.\d+)*/
 const BUILD_COUNTER = /(?<=-(?:r|ls))\d+(?=-|$)/g
 const toNumbers = (text = ''): number[] => (text === '' ? [] : text.split(/[.-]/).map(Number))
 
-/** Null for `latest`, `stable`, dates such as `20240101`, and commits. @param path the repository, such as `library/postgres` */
+/**
+ * Null for `latest`, `stable`, dates such as `20240101`, and commits.
+ * @param path the repository, such as `library/postgres`
+ */
 function parseVersion(tag: string, path = ''): Version | null {
-  // PostGIS tags hold the PostgreSQL version and then their own, as in `16-3.4`.
+  // A PostGIS tag such as `16-3.4` is the PostgreSQL version followed by the PostGIS version.
   const postgis = /(?:^|\/)postgis$/.test(path) ? /^()(\d+-\d+(?:\.\d+)+)(-.*)?$/.exec(tag) : null
   const [, prefix = '', text = '', variant = ''] =
     postgis ?? /^(v?)(\d{1,4}(?:\.\d{1,6}){0,3})(-[\w.-]+)?$/i.exec(tag) ?? []
   const numbers = toNumbers(text)
   const [first] = numbers
   if (first === undefined) return null
-  // Since PostgreSQL 10, the second number is the bug fix.
+  // Since PostgreSQL 10, the second number is the patch version.
   const isPostgres = /(?:^|\/)postgres(?:ql(?:-repmgr)?)?$/.test(path) && first >= 10
   const fixed = variant.replace(ALPINE, '#').replaceAll(BUILD_COUNTER, '#')
   return {
@@ -66,7 +69,7 @@ export function newestVersions(
   return found.map((each) => ({ tag: each.tag, step: each.step }))
 }
 
-/** The newest tag that is at most `step` away, or `tag` if there is none. */
+/** Returns the newest tag allowed by `step` (patch, minor or major), or `tag` if there is no newer one. */
 export const newestWithin = (
   tag: string,
   tags: readonly string[],
@@ -75,7 +78,7 @@ export const newestWithin = (
 ): string =>
   findNewerVersions(tag, tags, path).find((each) => each.step === 'patch' || each.step === step)?.tag ?? tag
 
-/** Comparable tags only, newest first. */
+/** Returns the newer tags that have the same format as `tag`, newest first. */
 function findNewerVersions(
   tag: string,
   tags: readonly string[],

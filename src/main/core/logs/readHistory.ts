@@ -4,7 +4,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import type { Engine } from '../docker/engine.ts'
 import { hasEnded } from '../state/taskPhase.ts'
-import { MAX_LINE_BYTES, PIECE_BYTES, toSortKey, type Line } from './lines.ts'
+import { MAX_LINE_BYTES, PIECE_BYTES, toSortKey, type Line } from './lineReader.ts'
 import { mergeByTime, type TimedSource } from './mergeByTime.ts'
 import { getLogSource, openLog } from './openLog.ts'
 import { isReachable, nodeName, findNodeEngine, type LogContext } from './logContext.ts'
@@ -22,7 +22,7 @@ export interface HistoryRequest {
 const MAX_SORTED_LINES = 200_000
 /** A dial-stdio connection has few channels, and other requests need some of them. */
 const MAX_CONCURRENT_READS = 6
-/** A node that sends nothing for this long counts as unreachable. Long tails get more time, because it scans the file first. */
+/** A node counts as unreachable after this long without data. Large reads use the longer timeout below. */
 const IDLE_TIMEOUT_MS = 10_000
 const LONG_IDLE_TIMEOUT_MS = 60_000
 const RECONNECT_TIMEOUT_MS = 15_000
@@ -30,7 +30,10 @@ const MAX_CLOCK_SKEW_MS = 300_000
 /** Docker's `tail` counts each piece of a long line. Requesting this many extra keeps the first line complete. */
 const EXTRA_TAIL_PIECES = MAX_LINE_BYTES / PIECE_BYTES
 
-/** Records every line in `seen`. A failure of one task becomes a note. @throws AppError `link.lost`, `cancelled` */
+/**
+ * Records every line in `seen`. A failure of one task becomes a note.
+ * @throws AppError `link.lost`, `cancelled`
+ */
 export async function* readHistory(
   engine: Engine,
   context: LogContext,
@@ -125,7 +128,7 @@ async function readTail(
   let next = await batches.next()
   for (; next.done !== true; next = await batches.next()) for (const line of next.value) lines.push(line)
   if (failures.length > 0 && context.getTargetEngine && findNodeEngine(context, task) === null) {
-    // A node that was disconnected can be reachable directly long before the managers can read its logs again.
+    // Try the node directly. After an outage, that works much sooner than reading through a manager.
     const limit = AbortSignal.any([signal, AbortSignal.timeout(RECONNECT_TIMEOUT_MS)])
     const nodeEngine = await context.getTargetEngine(limit).catch(() => null)
     if (nodeEngine !== null && task.nodeId !== null) {
@@ -135,7 +138,7 @@ async function readTail(
   }
   for (const note of failures) if (!notes.includes(note)) notes.push(note)
   const isFull = next.value >= requestedTail
-  // The first piece may be from the middle of a line
+  // Drop the first line, which may be incomplete.
   if (isFull && lines.length > 1) lines.shift()
   return { lines: lines.slice(-tail), hasOlder: isFull || lines.length > tail }
 }

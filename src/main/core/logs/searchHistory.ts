@@ -7,7 +7,7 @@ import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import { terminalLine } from '../../../shared/text/terminalLine.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { Host } from '../hosts/host.ts'
-import { MAX_LINE_BYTES, toSortKey, type Line } from './lines.ts'
+import { MAX_LINE_BYTES, toSortKey, type Line } from './lineReader.ts'
 import { openLog } from './openLog.ts'
 import { describeReadFailure } from './readHistory.ts'
 import { findTarget, isReachable, nodeName, readLogContext } from './logContext.ts'
@@ -27,7 +27,10 @@ export interface SearchedCluster {
 
 type SearchCriteria = Pick<LogSearchQuery, 'holds' | 'matchCase'> & { readonly since: string | null }
 
-/** Ends once all nodes were searched. @throws AppError `engine.notFound`, `link.lost` */
+/**
+ * Ends once all nodes were searched.
+ * @throws AppError `engine.notFound`, `link.lost`
+ */
 export async function* searchHistory(
   cluster: SearchedCluster,
   query: Pick<LogSearchQuery, 'target' | 'holds' | 'matchCase' | 'since'>,
@@ -168,7 +171,10 @@ function parseMatch(line: string, tasks: readonly Task[]): Line | null {
   }
 }
 
-/** Reads all lines through the manager and adds the matches to `found`. @returns a note if lines are missing */
+/**
+ * Reads all lines through the manager and adds the matches to `found`.
+ * @returns a note if lines are missing
+ */
 async function searchTask(
   engine: Engine,
   task: Task,

@@ -5,12 +5,12 @@ import type { NodeLink, NodeLinkState } from '../../../shared/model/nodeLink.ts'
 import { isInconclusiveAuthFailure } from '../docker/backoff.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import type { Engine } from '../docker/engine.ts'
-import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import type { TransportDeps } from '../endpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { hostAddress } from '../hosts/address.ts'
 import type { Host, OpenHost } from '../hosts/host.ts'
 import { Semaphore } from '../jobs/semaphore.ts'
-import { readMembership, type SwarmMembership } from '../docker/membership.ts'
+import { readMembership, type SwarmMembership } from '../docker/swarmMembership.ts'
 import { hopsOf, splitEndpoint } from '../store/endpointSecrets.ts'
 import type { Secrets } from '../store/secrets.ts'
 import { inspectNode } from './inspectNode.ts'
@@ -34,7 +34,7 @@ export interface ClusterNodeLinksDeps {
   readonly table: NodeLinkTable
   readonly secrets: Secrets
   readonly openHost: OpenHost
-  readonly linkDeps: LinkDeps
+  readonly transportDeps: TransportDeps
   /** Returns the cluster connection's current route. Errors: `connection.notFound`. */
   route(): CurrentRoute
   snapshot(): NodesSnapshot | null
@@ -85,7 +85,7 @@ export class ClusterNodeLinks {
     this.#known = new KnownNodes(deps.connectionId, deps.table)
     this.#customRoutes = new CustomRoutes(deps.connectionId, this.#known, deps.secrets)
     this.#routes = new NodeRoutes({
-      linkDeps: deps.linkDeps,
+      transportDeps: deps.transportDeps,
       route: () => deps.route(),
       connected: () => this.#savedNode(),
       customRoutes: this.#customRoutes,
@@ -303,7 +303,7 @@ export class ClusterNodeLinks {
     await Promise.all(waiting.map((node) => node.test(AbortSignal.timeout(BACKGROUND_TEST_TIMEOUT_MS))))
   }
 
-  /** Tests before saving. Omitted secrets come from the same login in the previous route or the cluster's route. */
+  /** Tests and saves a custom route. Missing secrets are copied from a saved route for the same account. */
   async set(name: string, given: Endpoint, signal: AbortSignal): Promise<NodeLink> {
     const row = this.#known.get(name)
     const { endpoint, ...typed } = splitEndpoint(given)

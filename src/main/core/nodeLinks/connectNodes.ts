@@ -1,21 +1,21 @@
 // Connects to a cluster's nodes automatically whenever the cluster connects or reconnects.
 import { isLive } from '../../../shared/model/connection.ts'
-import type { AllNodeLinks, LinkedClusters } from './allNodeLinks.ts'
+import type { AllNodeLinks, LinkedClusters } from './nodeLinkManager.ts'
 
 /** Returns a function that stops watching. */
 export function connectNodes(
   clusters: Pick<LinkedClusters, 'all' | 'snapshot' | 'onChange'>,
   links: Pick<AllNodeLinks, 'connectAll'>,
 ): () => void {
-  /** Maps each connection ID to the `since` timestamp for which its nodes were last connected. */
-  const done = new Map<string, string>()
+  /** The `since` timestamp last handled for each connection, so that nodes are connected once per reconnect. */
+  const lastHandledSince = new Map<string, string>()
   return clusters.onChange(() => {
     for (const { id } of clusters.all()) {
       const state = clusters.snapshot(id)
       if (!isLive(state)) continue
       const { since } = state.link
-      if (done.get(id) === since) continue
-      done.set(id, since)
+      if (lastHandledSince.get(id) === since) continue
+      lastHandledSince.set(id, since)
       links.connectAll(id)
     }
   })

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
 import type { NodeLinkState } from '../../../shared/model/nodeLink.ts'
 import { toAppError } from '../docker/toAppError.ts'
-import type { PromptUser, AuthPrompt } from '../endpoints/linkDeps.ts'
+import type { PromptUser, AuthPrompt } from '../endpoints/transportDeps.ts'
 import type { Host } from '../hosts/host.ts'
 import { SharedResource } from '../hosts/sharedResource.ts'
 import { confirmNode, inspectNode, type NodeInspection } from './inspectNode.ts'
@@ -186,7 +186,7 @@ export class NodeConnection {
     }
   }
 
-  /** Drains instead of closing, because one failed request should not interrupt other work. */
+  /** Closes the connection once it is idle, so that one failed request does not interrupt other work. */
   #drain(reached: ReachedNode): void {
     this.#connection.invalidate(reached)
     this.#draining.add(reached)

@@ -22,13 +22,13 @@ const noResponseCodes: readonly ErrorCode[] = [
   'docker.unreachable',
 ]
 const noResponseFailures: ReadonlySet<ErrorCode> = new Set(noResponseCodes)
-/** The node was not found on this route, but another route may work. */
+/** Errors that mean this route did not reach the node, although another route may. */
 const routeFailures: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   ...noResponseCodes,
   'ssh.hostKeyChanged',
   'nodeLink.otherMachine',
 ])
-/** Authentication failed, but other credentials may work. */
+/** Authentication errors, after which other credentials may still work. */
 const loginFailures: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'ssh.authFailed',
   'ssh.agentMissing',
@@ -125,7 +125,7 @@ export async function reachNode(
   throw summarizeFailures(failures)
 }
 
-/** Prefers the last error from a host that responded, then the last specific network error, then any last error. */
+/** Picks the most useful error: from a host that responded, else a specific network error, else the last one. */
 function summarizeFailures(failures: readonly Failure[]): AppError {
   const mostInformative =
     failures.findLast(({ error }) => !noResponseFailures.has(error.code)) ??

@@ -27,7 +27,7 @@ export function endWithParent() {
   parentWatch.unref()
 }
 
-/** For a process that is already shutting down: the SIGTERM from `endWithParent` would count as a second signal. */
+/** Call when shutdown starts. Otherwise, the parent's exit would send this process a second SIGTERM. */
 export function stopWatchingParent() {
   clearInterval(parentWatch)
 }
@@ -59,7 +59,7 @@ export async function runInstead(command, args, { onStart, ...options } = {}) {
 /** On Linux, npm runs scripts through an intermediate shell, which outlives npm. */
 const isShell = (pid) => /^([^\0]*\/)?(ba|da)?sh\0-c\0/.test(readProc(pid, 'cmdline') ?? '')
 
-/** Null on systems without /proc. */
+/** Returns the parent process ID, or null on systems without /proc. */
 const parentOf = (pid) => /^PPid:\s*(\d+)$/m.exec(readProc(pid, 'status') ?? '')?.[1] ?? null
 
 function readProc(pid, name) {

@@ -6,7 +6,7 @@ import type { SshHop } from '../../../shared/model/connection.ts'
 import { expandPath } from '../platform/paths.ts'
 import { AgentKey, findAgent, matchAgentKeys, type FoundAgent, type NoAgent } from './authAgent.ts'
 import { hopName } from '../endpoints/endpoint.ts'
-import type { PromptUser, LinkDeps, AuthPrompt } from '../endpoints/linkDeps.ts'
+import type { PromptUser, TransportDeps, AuthPrompt } from '../endpoints/transportDeps.ts'
 import { openPrivateKey } from './privateKey.ts'
 import { getCustomIdentityFiles, type SshSettings } from './sshSettings.ts'
 import { findSystemSshCredentials } from './systemSsh.ts'
@@ -34,11 +34,11 @@ export interface Login {
 export interface SystemSshFallback {
   /** `user@host` as the user entered it. */
   readonly name: string
-  /** Descriptions for error messages. */
+  /** Descriptions of the credentials, for error messages. */
   readonly proofs: readonly string[]
   readonly settings: SshSettings
   readonly ask: PromptUser | null
-  /** True if a prompt can only be a second factor after a key. */
+  /** Enables prompts. True only if any prompt must be a second factor that follows key authentication. */
   readonly asksNext: boolean
 }
 
@@ -56,7 +56,7 @@ export interface LoginContext {
   readonly settings: SshSettings
   /** The error from the system's ssh, or null if it has not been tried. */
   readonly systemSshError: AppError | null
-  readonly deps: Pick<LinkDeps, 'homeDir' | 'env' | 'platform'>
+  readonly deps: Pick<TransportDeps, 'homeDir' | 'env' | 'platform'>
 }
 
 /**
@@ -165,7 +165,7 @@ interface KeyProblem {
 const pickKeyError = (problems: readonly KeyProblem[]): AppError | null =>
   (problems.find(({ error }) => error.code === 'ssh.passphraseNeeded') ?? problems[0])?.error ?? null
 
-/** Offers agent keys one at a time, because ssh2 does not report which of several was accepted as a first factor. */
+/** Offers agent keys one at a time, because ssh2 does not report which key the server accepted. */
 const toAgentCredentials = (
   username: string,
   { agent }: FoundAgent | NoAgent,

@@ -3,10 +3,10 @@ import { createHash } from 'node:crypto'
 import { sshAuth, type SshEndpoint, type SshHop } from '../../../shared/model/connection.ts'
 import { parseSshTarget } from '../endpoints/endpoint.ts'
 import { toKnownHostsName } from './knownHosts.ts'
-import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import type { TransportDeps } from '../endpoints/transportDeps.ts'
 import { resolveSshSettings, type SshSettings } from './sshSettings.ts'
 
-type RouteDeps = Pick<LinkDeps, 'homeDir' | 'env' | 'log'>
+type RouteDeps = Pick<TransportDeps, 'homeDir' | 'env' | 'log'>
 
 interface Address {
   readonly host: string
@@ -25,7 +25,7 @@ export interface RouteHop extends Address {
 }
 
 export interface KnownAs extends Address {
-  /** The known_hosts name of the jump host or proxy in front of it. Null for direct hosts and with HostKeyAlias. */
+  /** The known_hosts name of this host's jump host or proxy. Null for direct hosts and with HostKeyAlias. */
   readonly gate: string | null
 }
 

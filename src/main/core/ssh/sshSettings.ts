@@ -3,7 +3,7 @@ import { isAbsolute, join } from 'node:path'
 import { expandPath } from '../platform/paths.ts'
 import { isProgramMissing, runProcess } from '../platform/processes.ts'
 import { bareHost } from '../endpoints/endpoint.ts'
-import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import type { TransportDeps } from '../endpoints/transportDeps.ts'
 import {
   accountHome,
   configuredOptions,
@@ -14,7 +14,7 @@ import {
   type SshOptions,
 } from './sshConfig.ts'
 
-type SshSettingsDeps = Pick<LinkDeps, 'homeDir' | 'env' | 'log'>
+type SshSettingsDeps = Pick<TransportDeps, 'homeDir' | 'env' | 'log'>
 
 /** If `user` is null, the user from the SSH config applies. */
 interface HopTarget {
@@ -88,7 +88,7 @@ async function aliasOf(hop: HopTarget, deps: SshSettingsDeps): Promise<string | 
 
 /** Allows time for `Match exec` commands in the config. */
 const SSH_TIMEOUT_MS = 5000
-/** Servers behind the same jump host request its settings at almost the same time. */
+/** A short cache, because many connections look up the same jump host at once. */
 const CACHE_TTL_MS = 1000
 const optionsCache = new Map<string, Promise<SshOptions>>()
 
@@ -135,7 +135,7 @@ export function parseOptions(text: string): SshOptions {
   return options
 }
 
-/** Pure, except that it looks up the OS account. */
+/** Converts raw SSH options to settings. */
 export function settingsFrom(
   options: SshOptions,
   hop: HopTarget,

@@ -11,11 +11,11 @@ import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import { runProcess, startProcess, stopProcessTree } from '../platform/processes.ts'
 import type { HopClient } from './hopClient.ts'
 import type { HostKey } from './hostKeys.ts'
-import type { PromptUser, LinkDeps } from '../endpoints/linkDeps.ts'
+import type { PromptUser, TransportDeps } from '../endpoints/transportDeps.ts'
 import { PipeChannel } from './pipeChannel.ts'
 import { DEFAULT_AGENT, type SshSettings } from './sshSettings.ts'
 
-type SystemSshDeps = Pick<LinkDeps, 'env' | 'platform'>
+type SystemSshDeps = Pick<TransportDeps, 'env' | 'platform'>
 
 /** Describes the credentials that only ssh can use. Like ssh, looks for a certificate next to each key. */
 export async function findSystemSshCredentials(
@@ -71,7 +71,7 @@ export interface SystemLogin {
   readonly proofs: readonly string[]
   /** Null if the user cannot be prompted. */
   readonly ask: PromptUser | null
-  /** True if a prompt can only be a second factor after a key. Otherwise prompts are disabled. */
+  /** Enables prompts. Set only if a prompt must be the second factor after key authentication. */
   readonly asksNext: boolean
 }
 
@@ -189,9 +189,9 @@ async function createAskpass(folder: string, deps: SystemSshDeps): Promise<Askpa
   const { code, stderr } = await runProcess(['mkfifo', '-m', '600', pipe], deps)
   if (code !== 0) throw new Error(`mkfifo failed: ${stderr.trim()}`)
   return {
-    // DISPLAY is for OpenSSH before 8.4.
+    // OpenSSH before 8.4 uses SSH_ASKPASS only if DISPLAY is set.
     env: { SSH_ASKPASS: program, SSH_ASKPASS_REQUIRE: 'force', DISPLAY: process.env['DISPLAY'] ?? ':0' },
-    // ssh prefixes the prompt with the login, for example `(me@target) Code: `.
+    // ssh prefixes the prompt with the user and host, for example `(me@target) Code: `.
     pattern: new RegExp(`${mark}<(?:\\([^)]*\\) )?([^]*?)>${mark}`),
     answer: (text) => writeFile(pipe, `${text}\n`),
   }
@@ -211,7 +211,7 @@ const masterOptions = ({ user, settings, ask, asksNext }: SystemLogin, knownHost
     'GlobalKnownHostsFile=none',
     'PermitLocalCommand=yes',
     'LocalCommand=echo ready',
-    // Keepalive replies feed our heartbeat. The high count makes ssh wait about as long as TCP would.
+    // The heartbeat relies on frequent keepalive replies. The high count stops ssh from disconnecting early.
     'ServerAliveInterval=2',
     'ServerAliveCountMax=450',
     `IdentitiesOnly=${settings.identitiesOnly ? 'yes' : 'no'}`,

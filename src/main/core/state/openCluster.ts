@@ -5,7 +5,7 @@ import { isOffline } from '../../../shared/model/connectionStatus.ts'
 import type { LostAddress } from '../../../shared/model/swarm.ts'
 import { EngineConnection } from '../docker/connection.ts'
 import type { Engine } from '../docker/engine.ts'
-import type { LinkDeps } from '../endpoints/linkDeps.ts'
+import type { TransportDeps } from '../endpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { ClusterFeed } from './clusterFeed.ts'
@@ -29,7 +29,7 @@ export class OpenCluster {
   #savedNode: string | null = null
   readonly #closing = new AbortController()
   readonly #stopRecording: () => void
-  /** No other node is ready. */
+  /** True if the connected manager is the only ready node. */
   #alone = false
   #summaryCache: { readonly state: ClusterState; readonly summary: LiveSummary } | null = null
   /** The connection state for summaries, with retries hidden. */
@@ -38,11 +38,11 @@ export class OpenCluster {
   constructor(
     connection: { readonly name: string; readonly endpoint: Endpoint; readonly secrets: EndpointSecrets },
     others: OtherManagers & {
-      /** Whether the manager in use advertises an address that it no longer has. */
+      /** Returns an address that the current manager advertises but no longer has, or null. */
       goneAddress(signal: AbortSignal): Promise<LostAddress | null>
     },
-    deps: LinkDeps,
-    /** Whether the connection reached a swarm before Swarmdeck started. */
+    deps: TransportDeps,
+    /** Whether the connection reached a swarm in an earlier run of Swarmdeck. */
     wasInSwarm: boolean,
     recorder: Recorder | null,
   ) {
@@ -88,7 +88,7 @@ export class OpenCluster {
     return this.link.state
   }
 
-  /** Stays true during the attempts to reconnect. */
+  /** Whether the connection is down because this computer is offline. Stays true while reconnecting. */
   get isOffline(): boolean {
     return isOffline(this.#displayedState ?? this.link.state)
   }

@@ -12,7 +12,7 @@ import { toExitEvent } from './exitEvent.ts'
 export interface ActivityFilter {
   readonly name?: string | undefined
   readonly since?: number | undefined
-  /** The newest events are returned. */
+  /** The maximum number of events. If more match, the newest are returned. */
   readonly limit: number
 }
 
@@ -27,9 +27,15 @@ export interface NewExits {
 
 /** Every function throws `store.failed` if SQLite fails. */
 export interface ActivityStore {
-  /** Does not overwrite events that another process has written. @returns the events as stored */
+  /**
+   * Does not overwrite events that another process has written.
+   * @returns the events as stored
+   */
   add(swarmId: string, events: readonly SwarmEvent[]): SwarmEvent[]
-  /** Consecutive exits of a service are merged into one event. @returns the updated events */
+  /**
+   * Consecutive exits of a service are merged into one event.
+   * @returns the updated events
+   */
   addExits(swarmId: string, exits: readonly NewExits[]): SwarmEvent[]
   /** Oldest first. Includes markers for the periods that were not recorded. */
   list(swarmId: string, filter: ActivityFilter): SwarmEvent[]
@@ -44,16 +50,16 @@ export interface ActivityStore {
 
 const DAY_MS = 24 * 3_600_000
 const EVENT_RETENTION_MS = 400 * DAY_MS
-/** Per swarm. Enough for a year of 50 updates a day. */
+/** The event limit per swarm, which is enough for 50 updates a day for a year. */
 const MAX_EVENTS = 20_000
-/** As far as charts go back. */
+/** Task exits are retained for the longest time range that charts show. */
 const EXIT_RETENTION_MS = 31 * DAY_MS
 /** A hard limit per swarm. */
 const MAX_EXIT_ROWS = 100_000
-/** Old rows are pruned per swarm, and exits are downsampled per service. */
+/** Cleanup thresholds. Writes are counted per swarm for pruning, and exits per service for downsampling. */
 const WRITES_PER_PRUNE = 20_000
 const EXITS_PER_DOWNSAMPLE = 500
-/** After a longer pause, the next exit starts a new event. */
+/** Exits that are further apart than this are recorded as separate events. */
 const MAX_SERIES_GAP_MS = 10 * 60_000
 /** Shorter interruptions are not shown as gaps. */
 const MIN_GAP_MS = 60_000
@@ -82,12 +88,12 @@ const spanRow = z.object({ since: z.number(), until: z.number() })
 
 export function createActivityStore(database: DatabaseSync): ActivityStore {
   /** Writes since the last cleanup, by swarm id or service id. */
-  const written = new Map<string, number>()
-  const isDue = (id: string, size: number, every: number): boolean => {
-    // The first write is always due, because the previous process may have exited before its cleanup.
-    const count = (written.get(id) ?? every) + size
-    written.set(id, count >= every ? 0 : count)
-    return count >= every
+  const writeCounts = new Map<string, number>()
+  const isDue = (id: string, size: number, threshold: number): boolean => {
+    // Always clean up on the first write, because the previous process may have exited before its cleanup.
+    const count = (writeCounts.get(id) ?? threshold) + size
+    writeCounts.set(id, count >= threshold ? 0 : count)
+    return count >= threshold
   }
 
   const write = <T>(swarmId: string, size: number, work: () => T): T =>
@@ -106,12 +112,14 @@ export function createActivityStore(database: DatabaseSync): ActivityStore {
 
   const prune = (swarmId: string): void => {
     const now = Date.now()
-    for (const [table, time, kept, maxRows] of [
+    for (const [table, time, retentionMs, maxRows] of [
       ['activity', 'at', EVENT_RETENTION_MS, MAX_EVENTS],
       ['task_exits', 'at', EXIT_RETENTION_MS, MAX_EXIT_ROWS],
       ['watched_times', 'until', EVENT_RETENTION_MS, MAX_EVENTS],
     ] as const) {
-      database.prepare(`DELETE FROM ${table} WHERE swarm_id = ? AND ${time} < ?`).run(swarmId, now - kept)
+      database
+        .prepare(`DELETE FROM ${table} WHERE swarm_id = ? AND ${time} < ?`)
+        .run(swarmId, now - retentionMs)
       database
         .prepare(
           `DELETE FROM ${table} WHERE swarm_id = ?1 AND ${time} <
@@ -143,7 +151,7 @@ export function createActivityStore(database: DatabaseSync): ActivityStore {
     return changes > 0
   }
 
-  const kept = (swarmId: string, { id }: SwarmEvent): SwarmEvent =>
+  const readStoredEvent = (swarmId: string, { id }: SwarmEvent): SwarmEvent =>
     eventRow.parse(
       database.prepare('SELECT document FROM activity WHERE swarm_id = ? AND id = ?').get(swarmId, id),
     )
@@ -180,7 +188,7 @@ export function createActivityStore(database: DatabaseSync): ActivityStore {
     return event
   }
 
-  const gapsIn = (swarmId: string, since: number): SwarmEvent[] => {
+  const findGaps = (swarmId: string, since: number): SwarmEvent[] => {
     const spans = database
       .prepare('SELECT since, until FROM watched_times WHERE swarm_id = ? ORDER BY since')
       .all(swarmId)
@@ -189,7 +197,8 @@ export function createActivityStore(database: DatabaseSync): ActivityStore {
     let until: number | null = null
     for (const span of spans) {
       const isGap = until === null || span.since - until > MIN_GAP_MS
-      if (isGap && span.since >= since && (until !== null || since === 0)) gaps.push(gap(until, span.since))
+      if (isGap && span.since >= since && (until !== null || since === 0))
+        gaps.push(createGapEvent(until, span.since))
       until = Math.max(until ?? 0, span.until)
     }
     return gaps
@@ -200,7 +209,9 @@ export function createActivityStore(database: DatabaseSync): ActivityStore {
       events.length === 0
         ? []
         : write(swarmId, events.length, () =>
-            events.map((event) => (insertEvent(swarmId, event, 'IGNORE') ? event : kept(swarmId, event))),
+            events.map((event) =>
+              insertEvent(swarmId, event, 'IGNORE') ? event : readStoredEvent(swarmId, event),
+            ),
           ),
     addExits: (swarmId, all) => {
       const size = all.reduce((sum, { exits }) => sum + exits.length, 0)
@@ -230,7 +241,7 @@ export function createActivityStore(database: DatabaseSync): ActivityStore {
           .toReversed()
         const oldest = events[0]
         const from = events.length < limit || oldest === undefined ? since : Date.parse(oldest.at)
-        return [...events, ...gapsIn(swarmId, from)].sort((a, b) => Date.parse(a.at) - Date.parse(b.at))
+        return [...events, ...findGaps(swarmId, from)].sort((a, b) => Date.parse(a.at) - Date.parse(b.at))
       }),
     exitsOf: (swarmId) =>
       withStoreErrors('read the activity', () => {
@@ -301,7 +312,7 @@ export function createActivityStore(database: DatabaseSync): ActivityStore {
 }
 
 /** @param since null for the start of the history */
-function gap(since: number | null, until: number): SwarmEvent {
+function createGapEvent(since: number | null, until: number): SwarmEvent {
   return {
     id: `gap-${until}`,
     at: new Date(until).toISOString(),

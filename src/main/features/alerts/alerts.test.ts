@@ -23,13 +23,13 @@ import {
 } from '../../../testing/state/samples.ts'
 import { isWindows } from '../../../testing/platform/platformFixture.ts'
 import { openStore, type Store } from '../../core/store/store.ts'
-import { WakeWatch } from '../../core/jobs/wakeWatch.ts'
+import { WakeDetector } from '../../core/jobs/wakeDetector.ts'
 import { createAlertStore, upsertRule, type AlertStore } from './alertStore.ts'
 import { Alerts, type AlertsDeps } from './alerts.ts'
 import { findFailures } from './failures.ts'
 import { isQuiet } from './notifier.ts'
 import type { SelfCheck } from './evaluateRules.ts'
-import { previewRule } from './preview.ts'
+import { previewRule } from './previewRule.ts'
 
 let folder = ''
 const servers: Server[] = []
@@ -114,8 +114,8 @@ it('fires after the waiting time, keeps firing while a problem flaps, and resolv
 /** Runs the real polling on fake timers. */
 function startPolling(): void {
   vi.useFakeTimers()
-  const wake = new WakeWatch(() => true, log)
-  // Without its own timer, the alert timer is the first to fire after a sleep.
+  const wake = new WakeDetector(() => true, log)
+  // Stop the wake detector's timer, so that the alert timer fires first after a sleep.
   wake.close()
   const stop = alerts.start(() => true, wake)
   onTestFinished(() => {
@@ -306,7 +306,7 @@ it.each([false, true])('does not resolve a node while it is down again; muted: %
   const delivered = () => [...alertStore.listFiring('a').values()].every(({ told: by }) => id in by)
   check(['w1', 'w2'], 0, 1, 1.5)
   await poll(delivered).toBe(true)
-  // The end of w1's first outage is held back, because w2 is still down.
+  // The "resolved" message for w1's first outage is delayed, because w2 is still down.
   check(['w2'], 2, 3)
   check(['w1', 'w2'], 3.1, 4.1, 4.5)
   await poll(delivered).toBe(true)

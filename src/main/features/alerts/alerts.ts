@@ -12,10 +12,10 @@ import type {
 import { isOpenAndUnmuted, NO_CLUSTER } from '../../../shared/model/alert.ts'
 import type { Log } from '../../core/deps.ts'
 import { owners, type Secrets } from '../../core/store/secrets.ts'
-import type { WakeWatch } from '../../core/jobs/wakeWatch.ts'
+import type { WakeDetector } from '../../core/jobs/wakeDetector.ts'
 import type { AlertStore } from './alertStore.ts'
 import { FAILURE_ALERT_DURATION_MS } from './failures.ts'
-import { buildDesktopNotification, type AlertNotification } from './message.ts'
+import { buildDesktopNotification, type AlertNotification } from './alertMessage.ts'
 import { missingAddressError, isStillGrouping, Notifier, type ClusterAlerts } from './notifier.ts'
 import {
   evaluateRules,
@@ -37,21 +37,21 @@ export interface AlertsDeps {
     ClusterSnapshot & {
       readonly id: string
       readonly demo: boolean
-      /** Unreachable because this computer is offline: its alerts neither start nor end, and no channel is notified. */
+      /** True if this computer is offline. The cluster's alerts then neither fire nor resolve, and nothing is sent. */
       readonly isOffline?: boolean
     }
   >
-  /** The state of Swarmdeck itself. */
+  /** Returns the results of Swarmdeck's own health checks. */
   readonly self?: () => { readonly checks: SelfChecks; readonly isOffline: boolean }
   readonly log: Log
   readonly fetch?: typeof fetch
 }
 
 const POLL_INTERVAL_MS = 5_000
-/** A problem that returns within this time is not resolved, because tasks are replaced all the time. */
+/** How long a problem must be gone before its alert resolves. Prevents flapping while tasks are replaced. */
 const RESOLVE_DELAY_MS = 60_000
 const HOUR_MS = 3_600_000
-/** Wi-Fi needs some seconds after a wake, which is not worth a notification. */
+/** Delays the offline notification, because Wi-Fi takes a few seconds to reconnect after sleep. */
 const OFFLINE_NOTICE_DELAY_MS = 20_000
 
 const SELF = { id: NO_CLUSTER, name: 'Swarmdeck', demo: false }
@@ -64,9 +64,9 @@ const OFFLINE_NOTICE = {
 
 export class Alerts {
   readonly #deps: AlertsDeps
-  /** When each problem was first seen, until its alert fires. */
+  /** When each problem was first seen. The entry is removed when the alert fires. */
   readonly #pendingSince = new Map<string, number>()
-  /** When each problem disappeared, until its alert is resolved. */
+  /** When each problem disappeared. The entry is removed when the alert resolves. */
   readonly #clearedSince = new Map<string, number>()
   readonly #notifier: Notifier
 
@@ -102,7 +102,7 @@ export class Alerts {
   }
 
   /** Starts polling, and returns a function that stops it. */
-  start(holdsLease: () => boolean, wake: Pick<WakeWatch, 'check' | 'onResume'>): () => void {
+  start(holdsLease: () => boolean, wake: Pick<WakeDetector, 'check' | 'onResume'>): () => void {
     const unsubscribe = wake.onResume(() => this.#restartWaiting())
     const stop = startPeriodicJob({
       intervalMs: POLL_INTERVAL_MS,
@@ -128,7 +128,7 @@ export class Alerts {
     signal: AbortSignal,
   ): AsyncGenerator<{ connectionId: string | null; title: string; body: string }> {
     let last = new Date().toISOString()
-    // Counted in polls, so that time asleep does not count.
+    // Count polls instead of elapsed time, to exclude time that the computer spent asleep.
     let offlinePolls = 0
     while (!signal.aborted) {
       await pause(POLL_INTERVAL_MS, signal)
@@ -162,7 +162,7 @@ export class Alerts {
         const ended = all.filter(({ alert }) => alert.endedAt !== null && alert.endedAt <= until)
         const firing = all.filter((each) => !ended.includes(each))
         const name = clusterNames.get(id) ?? ''
-        // In this order, so that "resolved" is never the last notice about a problem that came back.
+        // Send resolutions first, so that "resolved" is never the last notification about a problem that has recurred.
         if (ended.length > 0) yield { connectionId, ...buildDesktopNotification('resolved', ended, name) }
         if (firing.length > 0) yield { connectionId, ...buildDesktopNotification('firing', firing, name) }
       }
@@ -203,10 +203,12 @@ export class Alerts {
     if (known?.kind !== kind) throw new AppError('engine.notFound', 'This channel no longer exists.')
     const keepsUrl = kind === 'webhook' && target === ''
     if (kind === 'webhook' && !keepsUrl) await this.#deps.secrets.save(owners.alertChannel(id), 0, target)
-    const shown = keepsUrl ? known.target : displayTarget(kind, target)
+    const displayedTarget = keepsUrl ? known.target : displayTarget(kind, target)
     this.#deps.alertStore.updateSettings(({ rules, channels }) => ({
       rules: subscribeChannel(rules, id, ruleIds),
-      channels: channels.map((each) => (each.id === id ? { ...each, name, page, target: shown } : each)),
+      channels: channels.map((each) =>
+        each.id === id ? { ...each, name, page, target: displayedTarget } : each,
+      ),
     }))
     this.#notifier.resetBackoff(id)
   }
@@ -231,7 +233,7 @@ export class Alerts {
     return this.#notifier.test(id)
   }
 
-  /** Time in which nothing could be observed does not count toward a rule's waiting time. @param clusterId default: all */
+  /** Resets the fire and resolve delays after a period without monitoring, for one cluster or (by default) for all. */
   #restartWaiting(clusterId?: string): void {
     for (const times of [this.#pendingSince, this.#clearedSince])
       for (const key of times.keys())
@@ -259,13 +261,13 @@ export class Alerts {
       }
       const since = this.#pendingSince.get(scopedKey(each.key)) ?? now
       this.#pendingSince.set(scopedKey(each.key), since)
-      // The demo's problems are meant to predate the process, so they fire immediately.
+      // Demo alerts fire immediately, to simulate problems that began before Swarmdeck started.
       return [{ ...each, isDue: cluster.demo || now - since >= each.rule.minutes * 60_000 }]
     })
-    const isLoss = pending.some(({ isDue, finding }) => isDue && isIn(NODE_LOSS_FINDINGS, finding))
+    const isNodeLost = pending.some(({ isDue, finding }) => isDue && isIn(NODE_LOSS_FINDINGS, finding))
     for (const { key, details, finding, isDue } of pending) {
       // Service problems caused by a lost node fire together with the node's alert, not minutes later.
-      if (!isDue && !(isLoss && isIn(DEPENDENT_FINDINGS, finding))) continue
+      if (!isDue && !(isNodeLost && isIn(DEPENDENT_FINDINGS, finding))) continue
       this.#pendingSince.delete(scopedKey(key))
       alertStore.create(cluster.id, key, details, now)
     }
@@ -284,11 +286,11 @@ export class Alerts {
       if (rule?.on && now - clearedAt < RESOLVE_DELAY_MS) continue
       this.#clearedSince.delete(scopedKey(key))
       // A failure that expired without being fixed must not be announced as resolved.
-      const isOld =
+      const isExpired =
         rule?.when.kind === 'failed' && now - Date.parse(alert.since) >= FAILURE_ALERT_DURATION_MS - HOUR_MS
       // Downtime is reported after it is over, so there is nothing to resolve.
       const isDowntime = rule?.when.kind === 'self' && rule.when.what === 'downtime'
-      alertStore.resolve(alert.id, now, rule?.on === true && !isMuted(alert) && !isOld && !isDowntime)
+      alertStore.resolve(alert.id, now, rule?.on === true && !isMuted(alert) && !isExpired && !isDowntime)
     }
     if (cluster.demo) return null
     const open = alertStore.listFiring(cluster.id)
@@ -330,15 +332,15 @@ export class Alerts {
       },
     })
     // Wait a minute, because the keychain may be slow to respond.
-    const unknown = this.rules()
+    const missingAddresses = this.rules()
       .channels.filter(({ usable }) => !usable && clusterId !== NO_CLUSTER)
       .map((channel) => toObservation(channel, missingAddressError(channel), 1))
-    const known = new Set(unknown.map(({ key }) => key))
+    const known = new Set(missingAddresses.map(({ key }) => key))
     const failed = this.#notifier
       .failures(clusterId)
       .map(({ channel, error }) => toObservation(channel, error, 0))
       .filter(({ key }) => !known.has(key))
-    return [...unknown, ...failed]
+    return [...missingAddresses, ...failed]
   }
 }
 

@@ -4,7 +4,7 @@ import type { ChannelDraft } from '../../../shared/model/alert.ts'
 import type { AppDeps } from '../../core/deps.ts'
 import type { Alerts } from './alerts.ts'
 import { upsertRule, type AlertStore } from './alertStore.ts'
-import { previewRule, type PreviewDeps } from './preview.ts'
+import { previewRule, type PreviewDeps } from './previewRule.ts'
 import type { Metrics } from '../metrics/index.ts'
 
 export const alertsHandlers = (
@@ -13,7 +13,10 @@ export const alertsHandlers = (
   metrics: Pick<Metrics, 'charts'>,
   confirm: AppDeps['confirm'],
 ): Handlers['alerts'] => {
-  /** A command channel lets the UI run code on this computer, so the user must confirm it. @throws AppError `cancelled` */
+  /**
+   * A command channel lets the UI run code on this computer, so the user must confirm it.
+   * @throws AppError `cancelled`
+   */
   async function confirmCommand({ kind, target }: Pick<ChannelDraft, 'kind' | 'target'>): Promise<void> {
     if (kind !== 'command' || confirm === undefined) return
     const question = 'Run this command on this computer when an alert fires or resolves?'

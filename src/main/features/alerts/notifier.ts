@@ -7,8 +7,8 @@ import type { Log } from '../../core/deps.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import { owners, type Secrets } from '../../core/store/secrets.ts'
 import type { AlertStore, StoredAlert } from './alertStore.ts'
-import { callWebhook, runCommand } from './deliver.ts'
-import { MAX_TEXT_LENGTH, buildMessage, type Message, type AlertNotification } from './message.ts'
+import { callWebhook, runCommand } from './deliverMessage.ts'
+import { MAX_TEXT_LENGTH, buildMessage, type Message, type AlertNotification } from './alertMessage.ts'
 
 export interface NotifierDeps {
   readonly alertStore: Pick<AlertStore, 'settings' | 'markNotified'>
@@ -38,18 +38,18 @@ interface Backoff {
 export type Channel = Omit<AlertChannel, 'usable'>
 
 const HOUR_MS = 3_600_000
-/** Doubles after each further failure. */
+/** The delay before the first retry. It doubles after each further failure. */
 const INITIAL_BACKOFF_MS = 60_000
 const MAX_BACKOFF_MS = 15 * 60_000
 /** Slack accepts one message per second. */
 const SEND_INTERVAL_MS = 1_100
 /** An outage raises its alerts gradually, so they are sent once no new alert has fired for this long. */
 const GROUP_WAIT_MS = 10_000
-/** Measured from the first alert of a group. */
+/** The longest that grouping may delay the first alert of a group. */
 const MAX_GROUP_WAIT_MS = 30_000
-/** How long a resolved alert waits for others to resolve. */
+/** How long to delay a "resolved" message, so that it can be grouped with other resolutions. */
 const RESOLVED_GROUP_WAIT_MS = 2 * 60_000
-/** A retry is shorter, in case the message was rejected for its length. */
+/** Retried messages are truncated to this length, in case the original was rejected as too long. */
 const RETRY_TEXT_LENGTH = 500
 
 /** Whether to wait for more alerts before sending the ones that fired at these times. */
@@ -143,8 +143,8 @@ export class Notifier {
   }
 
   #backOff({ id, name }: Channel, clusterId: string, error: AppError, now: number): void {
-    const { attempts: before = 0, failure = null } = this.#backoffs.get(id) ?? {}
-    const attempts = before + 1
+    const { attempts: previousAttempts = 0, failure = null } = this.#backoffs.get(id) ?? {}
+    const attempts = previousAttempts + 1
     const waitMs = error.details?.['waitMs']
     // Rate limiting counts as a failure only if it persists.
     if (typeof waitMs === 'number' && waitMs <= INITIAL_BACKOFF_MS && attempts < 5) {
@@ -193,7 +193,7 @@ function findDueMessages(
     told[channel.id] === undefined || isQuiet(channel.quiet, alert, now) ? [] : [{ alert }],
   )
   const oldestEnd = Math.min(...resolutions.map(({ alert }) => Date.parse(alert.endedAt ?? alert.since)))
-  const isLast = firing.every(({ told }) => told[channel.id] === undefined)
+  const areAllResolved = firing.every(({ told }) => told[channel.id] === undefined)
   const isFiring =
     unsent.length + reminders.length > 0 &&
     !isStillGrouping(
@@ -202,7 +202,7 @@ function findDueMessages(
     )
   return [
     ...(isFiring ? [{ cluster, state: 'firing' as const, notifications: [...unsent, ...reminders] }] : []),
-    ...(resolutions.length > 0 && (isLast || now - oldestEnd >= RESOLVED_GROUP_WAIT_MS)
+    ...(resolutions.length > 0 && (areAllResolved || now - oldestEnd >= RESOLVED_GROUP_WAIT_MS)
       ? [{ cluster, state: 'resolved' as const, notifications: resolutions }]
       : []),
   ]

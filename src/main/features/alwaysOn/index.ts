@@ -1,4 +1,4 @@
-// Everything that keeps rules running day and night: the always-on host, the move to it, and the heartbeat.
+// Keeps rules running unattended: manages the always-on host, moves clusters to it, and sends the heartbeat.
 import { hostname } from 'node:os'
 import type { Client, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -9,30 +9,30 @@ import type { Core } from '../../core/core.ts'
 import { openInBrowser } from '../../core/platform/openInBrowser.ts'
 import type { Registries } from '../registries/index.ts'
 import type { Lease } from '../../core/store/lease.ts'
-import { bindTools } from '../../core/actions/define.ts'
+import { bindTools } from '../../core/actions/defineAction.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 import { alwaysOnActions, Moves } from './actions.ts'
 import { withDeadline } from './remoteHost.ts'
 import { Handovers, type HandoverDeps } from './handover.ts'
 import { Heartbeats } from './heartbeat.ts'
 import { HostConnection, readStatus } from './hostConnection.ts'
-import type { MoveDeps } from './move.ts'
+import type { MoveDeps } from './moveCluster.ts'
 import { planMove } from './movePlan.ts'
 import { Relay } from './relay.ts'
 import { receiveHandlers } from './receiveHandlers.ts'
-import { DowntimeWatch, HostWatch } from './watchers.ts'
+import { DowntimeWatch, HostWatch } from './outageWatchers.ts'
 import type { AlwaysOnTools } from './tools.ts'
 
 export type { RuleTransfer } from './handover.ts'
 
 const POLL_INTERVAL_MS = 5_000
 const PLAN_TIMEOUT_MS = 60_000
-/** Each attempt is an operation with an audit entry, so one that keeps failing is not repeated with every check. */
+/** The delay between attempts to resume a move. It is long because each attempt adds an audit log entry. */
 const RESUME_RETRY_DELAY_MS = 5 * 60_000
 
 interface AlwaysOnFeatureDeps
   extends Pick<MoveDeps, 'stacks' | 'savedCredentials'>, Pick<HandoverDeps, 'journal' | 'rules'> {
-  /** A client of this process. */
+  /** An API client for this Swarmdeck process. */
   readonly localClient: () => Client
   readonly adoptCredentials: Registries['adopt']
   readonly run: RunAction
@@ -111,7 +111,7 @@ export function createAlwaysOnFeature(
 
   /** Checks the host, and resumes one interrupted move if it responds. */
   async function watchHost(now: number): Promise<void> {
-    // A check that times out closes the connection, which a running move is using.
+    // Skip the check during a move, because a timeout would close the connection that the move is using.
     if (moves.isRunning || !(await hostWatch.checkIfDue(now)) || moves.isRunning || work.signal.aborted)
       return
     const resumable = handovers.review(hostWatch.status()?.error?.message ?? null)
@@ -144,7 +144,7 @@ export function createAlwaysOnFeature(
       stopPolling()
       unsubscribe()
       try {
-        // A service also stops cleanly when its machine shuts down, and that is downtime.
+        // For a systemd service, even a clean stop counts as downtime, because a server shutdown looks the same.
         if (lease.held && !isService) downtime.recordIntendedStop()
       } catch (error) {
         logFailure(error)
@@ -165,7 +165,7 @@ export function createAlwaysOnFeature(
       heartbeat: heartbeat.check(),
       downtime: downtime.check(hostname(), Date.now()),
     }),
-    /** Where rules run. */
+    /** Returns the always-on host, which may be this computer, or null if there is none. */
     machine: () => {
       if (isService) return { name: hostname(), here: true }
       const configured = hostConnection.chosen()

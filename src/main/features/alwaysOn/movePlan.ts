@@ -1,4 +1,4 @@
-// Decides what moves to the always-on host and what stays. Changes nothing.
+// Plans which rules, stacks and credentials move to the always-on host, without changing anything.
 import { addressOf } from '../../core/endpoints/endpoint.ts'
 import { resolveSshRoute, type RouteHop } from '../../core/ssh/sshRoute.ts'
 import type { AlwaysOnMove } from '../../../shared/model/alwaysOn.ts'
@@ -9,7 +9,7 @@ import { readRules } from './handover.ts'
 import { matchDestinations, type DestinationMatch } from './matchDestinations.ts'
 import { planAlerts, type AlertDeps, type AlertPlan } from './moveAlerts.ts'
 import { planStacks, findFollowProblem, type PlannedStacks, type StackDeps } from './moveStacks.ts'
-import { usesKeyAuth, toRemoteLocation, type AccessDeps } from './moveAccess.ts'
+import { usesKeyAuth, toRemoteLocation, type AccessDeps } from './grantHostAccess.ts'
 
 export type PlanDeps = StackDeps & AlertDeps & AccessDeps
 
@@ -52,10 +52,11 @@ export async function planMove(
   remoteConnections: readonly Connection[],
   deps: PlanDeps,
 ): Promise<MovePlan> {
-  const { localClient, store, linkDeps } = deps
+  const { localClient, store, transportDeps } = deps
   const { id, name, endpoint, address } = connection
-  // Addresses repeat between machines. While a swarm id is unknown, an equal address is only a candidate, which the move tests.
-  const known =
+  // Match by swarm id, because addresses are not unique. If an id is unknown, fall back to the address. The
+  // move verifies that match later.
+  const existingConnection =
     remoteConnections.find(({ swarmId }) => swarmId !== undefined && swarmId === connection.swarmId) ??
     remoteConnections.find(
       (each) =>
@@ -71,17 +72,18 @@ export async function planMove(
     })),
   )
   const destinations = matchDestinations(localDestinations, await remote.client.backups.destinations({}))
-  const remoteRules = known === undefined ? [] : (await readRules(remote.client, known.id)).rules
+  const remoteRules =
+    existingConnection === undefined ? [] : (await readRules(remote.client, existingConnection.id)).rules
   const stacks = await planStacks(connection, [...all, ...remoteRules], remote, deps)
   const hostAlerts = (await localClient.alerts.rules()).rules.flatMap(({ id: alertId, when }) =>
     when.kind === 'self' && when.what === 'host' ? alertId : [],
   )
   const getStayReason = (rule: AutomationState): string | null => {
-    // Tokens do not move, so the host would run it again.
+    // Tokens are not copied, so the host would not know that the owner's token is invalid and would run the rule.
     if (rule.problem?.code === 'tokenRevoked' || rule.problem?.code === 'tokenExpired')
-      return 'Its owner’s token is no longer valid. Edit the rule to become its owner, and move again.'
+      return 'The rule owner’s token is no longer valid. Edit the rule to become its owner, then retry the move.'
     if (rule.when.kind === 'alert' && hostAlerts.includes(rule.when.rule))
-      return 'Only this computer can notice that the host is unreachable.'
+      return 'This rule runs when the host is unreachable, so it cannot run on the host itself.'
     const local = destinationsUsedBy(rule, destinations).find(({ state }) => state === 'local')
     if (local !== undefined)
       return `${local.destination.name} is on this computer. Back up to an SSH host or to S3 instead.`
@@ -89,11 +91,11 @@ export async function planMove(
   }
   const rules = all.filter((rule) => !rule.fromLabels && getStayReason(rule) === null)
   const alerts = await planAlerts(rules, remote, deps)
-  const route = endpoint.kind === 'ssh' ? await resolveSshRoute(endpoint, linkDeps) : []
+  const route = endpoint.kind === 'ssh' ? await resolveSshRoute(endpoint, transportDeps) : []
   const secrets = store.secrets.forEndpoint(id, endpoint)
   const keyAuthHops = route.filter(({ hop }) => usesKeyAuth(hop.auth))
   const findObstacle = (): string | null => {
-    if (known !== undefined) return null
+    if (existingConnection !== undefined) return null
     if (endpoint.kind === 'demo') return 'The demo runs inside this Swarmdeck process'
     if (endpoint.kind !== 'ssh') return `It is reachable only from this computer (${addressOf(endpoint)})`
     if (route.some(({ proxyCommand }) => proxyCommand !== null))
@@ -111,7 +113,7 @@ export async function planMove(
   const plan = {
     connectionId: id,
     name,
-    isThere: known !== undefined,
+    isThere: existingConnection !== undefined,
     rules: [...(followsLabels ? ['autoscaler labels'] : []), ...rules.map((rule) => rule.name)],
     staying: all.flatMap((rule) => {
       const why = getStayReason(rule)
@@ -126,5 +128,14 @@ export async function planMove(
     logins: keyAuthHops.map(({ hop }) => `${hop.user}@${hop.host}`),
     obstacle: findObstacle(),
   }
-  return { plan, route, rules, alerts, stacks, followsLabels, destinations, remoteConnection: known }
+  return {
+    plan,
+    route,
+    rules,
+    alerts,
+    stacks,
+    followsLabels,
+    destinations,
+    remoteConnection: existingConnection,
+  }
 }

@@ -54,7 +54,7 @@ export interface SecretReference {
 export interface AppResources {
   /** Null if the app has no domain. */
   readonly proxy: Proxy | null
-  /** Traefik still has to be set up. */
+  /** True if Traefik has not been set up yet. */
   readonly needsProxySetup?: boolean
   /** ID or name of Traefik's network. Null if unknown or not needed. */
   readonly network: string | null
@@ -74,7 +74,7 @@ export type Settings = Pick<ActionOf<'app.settings'>, 'app' | 'env' | 'address' 
   Pick<DeployApp, 'domain'> & {
     /** `user:hash` for a newly entered password, or empty if none was entered. */
     readonly login: string
-    /** Applied first, so that the generated route takes them into account. */
+    /** Extra service labels. They are applied before the Traefik route is generated, because they affect it. */
     readonly labels?: Readonly<Record<string, string>>
   }
 
@@ -100,8 +100,13 @@ export function createAppSpec(
     },
   })
   const baseSpec = rawSpec.parse(draftToSpec(draft, { image, platforms: null }, []))
-  const first = { ...requested, env: requested.env ?? {}, domain: requested.domain ?? '' }
-  return withSettings(withVersion(baseSpec, requested.app, { image, commit }), first, record, resources)
+  const initialSettings = { ...requested, env: requested.env ?? {}, domain: requested.domain ?? '' }
+  return withSettings(
+    withVersion(baseSpec, requested.app, { image, commit }),
+    initialSettings,
+    record,
+    resources,
+  )
 }
 
 /** Applies the new version. Settings that the action omits stay unchanged. */
@@ -122,7 +127,7 @@ export function updateAppSpec(
     : { ...next, Mode: { ...next.Mode, Replicated: { ...next.Mode.Replicated, Replicas: replicas } } }
 }
 
-/** Throws `input.invalid` at `address.password` if the user has no password yet. */
+/** Throws `input.invalid` for `address.password` if the basic auth user has no password yet. */
 export function withSettings(
   baseSpec: RawSpec,
   { app, env, address, domain, memoryLimit, login: newLogin, labels }: Settings,
@@ -142,10 +147,12 @@ export function withSettings(
     ;({ pinnedTo } = volumes)
   }
   const current = readAppAddress(app, labelsOf(spec))
-  const renewed = proxy === null ? undefined : (current ?? undefined)
+  const fallbackAddress = proxy === null ? undefined : (current ?? undefined)
   const wanted =
     address ??
-    (domain === undefined ? renewed : { ...noAddress, ...current, domains: domain === '' ? [] : [domain] })
+    (domain === undefined
+      ? fallbackAddress
+      : { ...noAddress, ...current, domains: domain === '' ? [] : [domain] })
   if (wanted !== undefined) {
     const existing = labelsOf(spec)[basicAuthKey(app)] ?? ''
     if (wanted.user !== '' && newLogin === '' && !existing.startsWith(`${wanted.user}:`))
@@ -213,17 +220,17 @@ function withMemoryLimit(spec: RawSpec, bytes: number): RawSpec {
   }
 }
 
-const health = z
+const healthCheckSchema = z
   .looseObject({ Test: z.array(z.string()).nullish() })
   .nullish()
   .transform((found) => (found?.Test?.length ? { ...found, Test: found.Test } : null))
 
 export const hasHealthCheck = (spec: RawSpec): boolean =>
-  health.parse(spec.TaskTemplate.ContainerSpec?.['Healthcheck']) !== null
+  healthCheckSchema.parse(spec.TaskTemplate.ContainerSpec?.['Healthcheck']) !== null
 
 /**
- * If no check is configured, picks one that the image supports.
- * Throws `input.invalid` at `healthCheck` if the image cannot run the configured check.
+ * Sets the configured health check, or a default check that the image supports.
+ * Throws `input.invalid` for the `healthCheck` field if the image cannot run the configured check.
  */
 export function withHealthCheck(
   spec: RawSpec,
@@ -236,7 +243,7 @@ export function withHealthCheck(
       field: 'healthCheck',
       hint: 'Leave the health check empty, or start from an image with /bin/sh.',
     })
-  const current = health.parse(spec.TaskTemplate.ContainerSpec?.['Healthcheck'])
+  const current = healthCheckSchema.parse(spec.TaskTemplate.ContainerSpec?.['Healthcheck'])
   const found = healthCheckOf(
     requested,
     port,
@@ -271,7 +278,7 @@ export function withPort(spec: RawSpec, app: string, from: number, to: number): 
   }
 }
 
-const published = z.looseObject({
+const publishedPortsSchema = z.looseObject({
   Ports: z
     .array(
       z.looseObject({ TargetPort: z.number(), Protocol: z.string(), PublishedPort: z.number().nullish() }),
@@ -284,7 +291,7 @@ const published = z.looseObject({
  * target port changes, and the app's address would change.
  */
 export function withAssignedPorts({ Spec: spec, Endpoint: endpoint }: RawService): RawSpec {
-  const { Ports: assigned } = published.catch({}).parse(endpoint)
+  const { Ports: assigned } = publishedPortsSchema.catch({}).parse(endpoint)
   const { Ports: requested, ...rest } = endpointSpec.parse(spec['EndpointSpec'])
   if (!assigned || !requested) return spec
   const Ports = requested.map((port) => ({

@@ -14,9 +14,9 @@ import type { AppVersion } from '../../../shared/model/app.ts'
 import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence } from '../../core/actions/consequence.ts'
-import type { PreviewBody } from '../../core/actions/define.ts'
-import { followRemoval } from '../../core/actions/followRemoval.ts'
-import { followService } from '../../core/actions/followService.ts'
+import type { PreviewBody } from '../../core/actions/defineAction.ts'
+import { watchRemoval } from '../../core/actions/watchRemoval.ts'
+import { watchServiceUpdate } from '../../core/actions/watchServiceUpdate.ts'
 import { runSteps, watch, type StepProgress, type Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
@@ -27,7 +27,7 @@ import { createResponse, labelsOf, withVersion } from './appSpec.ts'
 import { createCanarySpec, canaryName, assertSameRoute, promoteCanarySpec, withWeight } from './canarySpec.ts'
 import { countErrorLines } from './countErrorLines.ts'
 import { findProxy } from '../../core/proxy/findProxy.ts'
-import { followVersion, type NewVersion, type StartResult } from './followVersion.ts'
+import { watchAppRollout, type NewVersion, type StartResult } from './watchAppRollout.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
 /** By default, Traefik polls the labels every 15 seconds. */
@@ -61,7 +61,7 @@ async function readLiveAndCanary(engine: Engine, app: string, signal: AbortSigna
 export const hasCanary = ({ services }: Pick<ClusterState, 'services'>, app: string): boolean =>
   [...services.values()].some(({ labels }) => readCanaryRecord(labels)?.app === app)
 
-/** For changes that would apply to only one of the two versions. */
+/** The error for a change that is not allowed while a canary is running. */
 export const canaryConflictError = (app: string): AppError =>
   new AppError('engine.conflict', `Two versions of ${app} are running.`, {
     hint: 'Replace the old version or remove the new one first.',
@@ -126,8 +126,8 @@ export async function* runCanary(
   }
   const service = { id, name: canaryName(app) }
   const next = { service, image: version.image, check, isNew: existing === null }
-  const started = yield* followVersion(next, stepTools, tools, stopSignal)
-  // A later change, such as a new traffic split, is now responsible for the service.
+  const started = yield* watchAppRollout(next, stepTools, tools, stopSignal)
+  // A later change, such as a new traffic split, replaced this update. Treat the canary as running.
   if (started.state === 'superseded') return { state: 'runs', finding: null }
   if (started.state !== 'runs' && existing === null)
     await remove(await stepTools.engine(AbortSignal.timeout(TRAEFIK_REFRESH_MS)), id)
@@ -141,7 +141,7 @@ const remove = (engine: Engine, id: string): Promise<unknown> =>
     AbortSignal.timeout(TRAEFIK_REFRESH_MS),
   )
 
-/** Throws `input.invalid` at `image` if no version of the app has this image. */
+/** Throws `input.invalid` for the `image` field if no version of the app has this image. */
 export async function findBuiltVersion(engine: Engine, app: string, image: string, signal: AbortSignal) {
   const { Spec: spec, ID: id } = await readService(engine, app, signal)
   const record = readAppRecord(labelsOf(spec))
@@ -304,7 +304,7 @@ export async function finishCanary(
     async *run(stepTools, stopSignal) {
       const apply = ({ Spec: spec }: RawService): RawSpec => promoteCanarySpec(spec, next.Spec, app)
       await changeService(await stepTools.engine(stopSignal), live.ID, { apply, registryAuth }, stopSignal)
-      const outcome = yield* watch(stepTools, stopSignal, followService(live.ID, false))
+      const outcome = yield* watch(stepTools, stopSignal, watchServiceUpdate(live.ID, false))
       if (outcome === null) return { state: 'stopped' }
       if (outcome.state !== 'converged') throw new AppError('engine.failed', `${app}: ${outcome.detail}.`)
       return { state: 'done', detail: `${app} is running ${version.commit}` }
@@ -314,7 +314,7 @@ export async function finishCanary(
     title: `Remove ${canaryName(app)}`,
     async *run(stepTools, stopSignal) {
       await remove(await stepTools.engine(stopSignal), next.ID)
-      const outcome = yield* watch(stepTools, stopSignal, followRemoval(next.ID, canaryName(app)))
+      const outcome = yield* watch(stepTools, stopSignal, watchRemoval(next.ID, canaryName(app)))
       return outcome === null ? { state: 'stopped' } : { state: 'done', detail: 'Removed' }
     },
   }

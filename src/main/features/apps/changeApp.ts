@@ -8,7 +8,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence, formatList } from '../../core/actions/consequence.ts'
-import type { PreviewBody } from '../../core/actions/define.ts'
+import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readService, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { changeService } from '../services/index.ts'
@@ -28,7 +28,7 @@ import { withoutWeight } from './canarySpec.ts'
 import { chooseBuilder } from './chooseBuilder.ts'
 import { toHtpasswdEntry, resolveAppResources } from './resolveAppResources.ts'
 import { certificateRetryLabel } from './certificateWatch.ts'
-import type { AppTools } from './tools.ts'
+import type { AppTools } from './appTools.ts'
 
 export type ChangeApp = ActionOf<'app.settings'>
 
@@ -53,7 +53,7 @@ const changedRecord = (record: AppRecord, action: ChangeApp): AppRecord => ({
   buildSecrets: action.buildSecrets === undefined ? record.buildSecrets : Object.keys(action.buildSecrets),
 })
 
-/** Changed variables that the last build used. The app serves the old values until it is rebuilt. */
+/** Returns the changed variables that are built into the image. Their new values need a rebuild. */
 function findStaleBuildVariables(
   { env }: ChangeApp,
   { type, buildVariables = [] }: AppRecord,
@@ -114,7 +114,7 @@ export async function planSettingsChange(
   return { apply, pinnedTo: resources.volumes?.pinnedTo ?? '' }
 }
 
-/** Locked while a canary is running, because the change would have to apply to both versions. */
+/** Settings that cannot change while a canary is running, because both versions would need the change. */
 const LOCKED_DURING_CANARY = [
   'address',
   'env',

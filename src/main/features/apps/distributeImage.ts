@@ -5,7 +5,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { pluralize, formatList } from '../../core/actions/consequence.ts'
-import { formatTimeout } from '../../core/actions/deadlines.ts'
+import { formatTimeout } from '../../core/actions/timeouts.ts'
 import type { StepProgress } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { Host } from '../../core/hosts/host.ts'
@@ -38,12 +38,12 @@ export interface DistributeOptions {
   readonly builder: SwarmNode
   /** The target nodes, excluding the builder. */
   readonly nodes: readonly SwarmNode[]
-  /** Set on every node that has the image. */
+  /** The node label that marks nodes that have the image. */
   readonly label: string
 }
 
 export interface DistributionResult {
-  /** Referenced by digest. */
+  /** The image reference, pinned by digest. */
   readonly image: string
   /** The nodes that have the image. */
   readonly nodeIds: ReadonlySet<string>
@@ -63,7 +63,7 @@ export async function* distributeOverSsh(
 ): AsyncGenerator<StepProgress, DistributionResult> {
   const registry = await tools.imageRegistry()
   const from = await tools.nodeHost(builder.id, signal)
-  const pinned = yield* streamOutput(async (log) => {
+  const pinnedImageRef = yield* streamOutput(async (log) => {
     const digest = await withRegistryTunnel(registry, from, log, signal, async () =>
       pushImage(await from.engine(signal), image, encodeRegistryAuth(credentialsOf(registry)), log, signal),
     )
@@ -72,13 +72,13 @@ export async function* distributeOverSsh(
   await setImageLabel(manager, builder, label, true, signal)
   yield { detail: `Sending missing layers to ${pluralize(nodes.length, 'node')}` }
   const pulled = yield* streamOutput((log) =>
-    pullOnNodes(nodes, { image: pinned, label }, { registry, tools, manager }, log, signal),
+    pullOnNodes(nodes, { image: pinnedImageRef, label }, { registry, tools, manager }, log, signal),
   )
-  return { image: pinned, nodeIds: pulled.nodeIds.add(builder.id), missing: pulled.missing }
+  return { image: pinnedImageRef, nodeIds: pulled.nodeIds.add(builder.id), missing: pulled.missing }
 }
 
 interface CopyOptions {
-  /** Referenced by digest. */
+  /** The image reference, pinned by digest. */
   readonly image: string
   /** A node that has the image, or null if none does. */
   readonly from: SwarmNode | null
@@ -95,7 +95,7 @@ export async function copyImage(
   signal: AbortSignal,
 ): Promise<Pick<DistributionResult, 'missing'>> {
   const registry = await tools.imageRegistry()
-  const silent = (): void => {}
+  const discardLog = (): void => {}
   if (from !== null) {
     // Only layers that the embedded registry lacks are uploaded.
     const host = await tools.nodeHost(from.id, signal)
@@ -109,11 +109,11 @@ export async function copyImage(
       about: image,
     } as const
     await engineRequest(engine, tagRequest, signal)
-    await withRegistryTunnel(registry, host, silent, signal, () =>
-      pushImage(engine, `${repo}:${tag}`, encodeRegistryAuth(credentialsOf(registry)), silent, signal),
+    await withRegistryTunnel(registry, host, discardLog, signal, () =>
+      pushImage(engine, `${repo}:${tag}`, encodeRegistryAuth(credentialsOf(registry)), discardLog, signal),
     )
   }
-  return pullOnNodes(nodes, { image, label }, { registry, tools, manager }, silent, signal)
+  return pullOnNodes(nodes, { image, label }, { registry, tools, manager }, discardLog, signal)
 }
 
 interface TransferDeps {
@@ -152,7 +152,7 @@ async function pullOnNodes(
       const reason = summarizeError(error)
       missing.push(`${node.hostname} (${reason})`)
       log(`Skipped ${node.hostname}: ${reason}`)
-      // The label may be left over from an earlier build of the same commit.
+      // Remove the label, which may be left over from an earlier build of the same commit.
       if (node.labels[label] !== undefined) await setImageLabel(manager, node, label, false, signal)
     }
   }
@@ -213,7 +213,7 @@ export const pushToRegistry = (
   streamOutput(async (log) => {
     const push = () => pushImage(builder, image, login, log, signal)
     const digest = await push().catch((error: unknown) => {
-      // Garbage collection ran during the push and deleted layers that no manifest referenced yet.
+      // Retry once if the registry's garbage collection deleted uploaded layers during the push.
       if (error instanceof AppError && /blob unknown|unknown blob/i.test(error.message)) return push()
       throw error
     })
@@ -240,7 +240,7 @@ async function withRegistryTunnel<T>(
 
 const PORT_TIMEOUT_MS = 60 * 60_000
 
-/** Waits if the node is receiving another image, from this or another Swarmdeck instance. */
+/** Opens the tunnel port on the node. Waits if another image transfer is using the port. */
 async function listen(
   host: Host,
   serve: ImageRegistry['serve'],

@@ -25,7 +25,7 @@ export interface InspectedSource extends RepositoryCommit {
   readonly context: BuildContext
 }
 
-/** Throws `git.*`, or `input.invalid` at `type` if no app is detected. */
+/** Throws `git.*`, or `input.invalid` if no app is detected. */
 export const inspectSource = (
   source: AppSource,
   overrides: AppOverrides,
@@ -33,10 +33,10 @@ export const inspectSource = (
   signal: AbortSignal,
 ): Promise<InspectedSource> =>
   withClone({ ...source, whole: true }, git, signal, async (folder, root, _git, index) => {
-    const read = async (from: string, kept: readonly string[]): Promise<BuildContext> => {
+    const read = async (from: string, alwaysInclude: readonly string[]): Promise<BuildContext> => {
       const whole = await contextFromFolder(from, signal, {
         dockerfile: 'Dockerfile',
-        alwaysInclude: kept,
+        alwaysInclude,
         index,
       })
       const entries = whole.entries.filter(({ path }) => path !== '.git' && !path.startsWith('.git/'))

@@ -3,7 +3,7 @@ import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import { findRegistryStore, swarmRegistry } from '../../../shared/apps/swarmRegistry.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
-import type { PreviewBody } from '../../core/actions/define.ts'
+import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readService } from '../../core/state/read/rawService.ts'
 import { prepareBuildContext } from './inspectSource.ts'
@@ -15,9 +15,9 @@ import { resolveBuildSecrets } from './buildSecrets.ts'
 import { planDeploy, type DeployPlan } from './planDeploy.ts'
 import { findPushBlocker } from './registry/builtInRegistry.ts'
 import { describeSkippedCommit, findCommitToSkip } from './skippedCommit.ts'
-import type { AppTools } from './tools.ts'
+import type { AppTools } from './appTools.ts'
 
-/** Throws the `deployApp` errors that can be detected before the build. */
+/** Describes what a deploy will do. Throws any `deployApp` error that can be detected before the build. */
 export async function previewDeploy(
   engine: Engine,
   input: DeployApp,
@@ -32,8 +32,10 @@ export async function previewDeploy(
     registry === '' ? findRegistryStore((await tools.clusterState(signal)).services.values()) : undefined
   const pushBlocker = store === undefined ? null : findPushBlocker(store, builder.node)
   const argNames = Object.keys(buildArgs)
-  const unreached = tools.unreachableNodes()
-  const unreachableHosts = otherNodes.filter(({ id }) => unreached.has(id)).map(({ hostname }) => hostname)
+  const unreachableNodeIds = tools.unreachableNodes()
+  const unreachableHosts = otherNodes
+    .filter(({ id }) => unreachableNodeIds.has(id))
+    .map(({ hostname }) => hostname)
   const nodesWithImage = otherNodes.length + 1 - unreachableHosts.length
   const exists = existing !== undefined
   const record = readAppRecord(existing?.labels ?? {})
@@ -82,7 +84,7 @@ export async function previewDeploy(
             consequence(
               'ok',
               `The build reads ${formatList(argNames)}.`,
-              'A later change takes effect with the next build.',
+              'If you change a value later, rebuild the app to apply it.',
             ),
           ]),
       ...(missing.length === 0
@@ -104,7 +106,7 @@ export async function previewDeploy(
           ? consequence(
               'ok',
               'The image is pushed to the swarm’s registry.',
-              'Nodes that join later pull it from there.',
+              'New nodes can pull the image from this registry.',
             )
           : consequence(
               'ok',
@@ -115,7 +117,7 @@ export async function previewDeploy(
             ),
       ...(pushBlocker === null
         ? []
-        : [consequence('warn', pushBlocker, 'This version is not pushed there.')]),
+        : [consequence('warn', pushBlocker, 'This version will not be pushed to the registry.')]),
       ...(registry === '' && unreachableHosts.length > 0
         ? [
             consequence(

@@ -1,10 +1,10 @@
-// Deploying an older commit is deliberate, so auto-deploy skips the branch's head and waits for a new commit.
+// After a user deploys an older commit, auto-deploy skips the latest commit so that it does not undo that choice.
 import { readAppRecord } from '../../../shared/apps/appRecord.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import { consequence } from '../../core/actions/consequence.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { labelsOf, withRecord } from './appSpec.ts'
-import type { AppTools } from './tools.ts'
+import type { AppTools } from './appTools.ts'
 
 /** Returns the last known head of the app's branch, or undefined if it is unknown or equals `commit`. */
 export function findCommitToSkip(

@@ -18,7 +18,7 @@ import { LoadTrigger } from './loadTrigger.ts'
 import { lastTimes } from './readSchedule.ts'
 import { disableOrphanedRules, expiryWarning } from './ruleOwners.ts'
 import { Rules } from './rules.ts'
-import { Runner } from './runner.ts'
+import { Runner } from './ruleRunner.ts'
 import { checkSchedule } from './scheduleTrigger.ts'
 
 const POLL_INTERVAL_MS = 2_000
@@ -40,7 +40,7 @@ export interface RuleFailure {
   readonly because: string
   /** True if a run failed, false if the rule cannot run. */
   readonly hasRun: boolean
-  /** The rule still works, but its owner's token expires soon. */
+  /** True if the rule still works, but its owner's token expires soon. */
   readonly isExpiring?: true
 }
 
@@ -72,7 +72,7 @@ export class Automation {
   /** Starts the rules that are due. */
   check(now: Date): void {
     const { ruleStore, caller, log } = this.#deps
-    // A run that a crash interrupted is not repeated.
+    // Mark runs that were interrupted by a crash as failed. They are not retried.
     ruleStore.finishInterruptedRuns({
       outcome: 'failed',
       code: 'interrupted',
@@ -112,7 +112,7 @@ export class Automation {
     return run
   }
 
-  /** Returns a run that was just started when it has finished, or unchanged after `waitMs`. */
+  /** Waits for a run to finish and returns its result. Returns the run unchanged if `waitMs` elapses first. */
   async waitFor(run: AutomationRun, waitMs: number, signal: AbortSignal): Promise<AutomationRun> {
     const result = this.#runner.result(run.ruleId)
     if (waitMs === 0 || result === undefined) return run
@@ -174,7 +174,7 @@ export class Automation {
   failures(connectionId: string): RuleFailure[] {
     const tokens = this.#deps.tokens()
     return this.#deps.ruleStore.rules(connectionId).flatMap(({ rule }): RuleFailure[] => {
-      // The alert lasts while the rule retries, and after a missed run.
+      // Use the last completed run, so that the alert keeps firing during a retry and after a missed run.
       const run = rule.on ? this.#deps.ruleStore.lastResult(rule.id) : null
       if (run?.outcome === 'failed') return [{ rule, because: run.detail, hasRun: true }]
       const { problem } = rule
@@ -235,7 +235,7 @@ export class Automation {
     return stall ?? blocker ?? this.#runner.skipping(rule)
   }
 
-  /** An exception affects only its own rule, which shows it until a check succeeds. */
+  /** Records an exception as the rule's problem until a check succeeds. Other rules are unaffected. */
   #reportError(rule: AutomationRule, error: unknown): void {
     if (rule.problem?.code !== 'internal')
       this.#deps.log('error', 'A rule could not be checked', { ruleId: rule.id, error: String(error) })

@@ -1,15 +1,43 @@
-// Rules that run a Swarm job: its state, and cleaning up the containers of earlier runs.
+// Supports rules that run a Swarm job: reports the job's state and removes containers from earlier runs.
+import { z } from 'zod'
 import type { Action } from '../../../shared/actions/index.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { isJob, runsToCompletion, type Service } from '../../../shared/model/service.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { pluralize } from '../../core/actions/consequence.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
+import { removeContainer } from '../../core/containers/createContainer.ts'
 import type { Core } from '../../core/core.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { list, parseRecord } from '../../core/docker/fieldSchemas.ts'
+import { requestJson } from '../../core/docker/readRequests.ts'
 import { findService } from './findService.ts'
-import { pruneJobContainers } from './pruneJobContainers.ts'
 
 const CLEANUP_TIMEOUT_MS = 60_000
+
+/** The number of stopped containers to keep on each node, so that their logs remain available. */
+const CONTAINERS_TO_KEEP = 5
+const containers = list(z.object({ Id: z.string(), Created: z.number() }))
+
+/**
+ * Each run of a job leaves a stopped container behind, because Docker's task history limit does not apply to
+ * jobs.
+ * Removes all but the newest stopped containers of a job on one node, and returns the number removed.
+ */
+async function pruneJobContainers(node: Engine, serviceId: string, signal: AbortSignal): Promise<number> {
+  const about = 'the containers of earlier runs'
+  const filters = { label: [`com.docker.swarm.service.id=${serviceId}`], status: ['exited'] }
+  const raw = await requestJson(
+    node,
+    { path: '/containers/json', query: { all: 'true', filters }, about },
+    signal,
+  )
+  const old = parseRecord(containers, raw, about)
+    .toSorted((a, b) => b.Created - a.Created)
+    .slice(CONTAINERS_TO_KEEP)
+  for (const { Id } of old) await removeContainer(node, Id, signal)
+  return old.length
+}
 
 export function jobRuns({ clusters, nodeLinks }: Pick<Core, 'clusters' | 'nodeLinks'>) {
   const jobOf = (connectionId: string, action: Action): Service | null => {
@@ -19,7 +47,10 @@ export function jobRuns({ clusters, nodeLinks }: Pick<Core, 'clusters' | 'nodeLi
     return service !== undefined && runsToCompletion(service) ? service : null
   }
 
-  /** Cleans up on the nodes of the run that just finished. @returns lines for the run's log */
+  /**
+   * Cleans up on the nodes of the run that just finished.
+   * @returns lines for the run's log
+   */
   const cleanUp = async (connectionId: string, job: Service, closing: AbortSignal): Promise<string[]> => {
     const signal = AbortSignal.any([closing, AbortSignal.timeout(CLEANUP_TIMEOUT_MS)])
     try {
@@ -60,7 +91,7 @@ export function jobRuns({ clusters, nodeLinks }: Pick<Core, 'clusters' | 'nodeLi
       if (job === null || !isJob(job) || signal.aborted) return operation
       const at = new Date().toISOString()
       const cleanup = (await cleanUp(connectionId, job, signal)).map((text) => ({ at, text }))
-      // The job's output follows its result, and stays at the end of the log.
+      // Insert the cleanup messages before the job's output, so that the output stays at the end of the log.
       const outputStart = operation.log.findIndex(({ text }) => text === operation.detail) + 1
       return { ...operation, log: operation.log.toSpliced(outputStart, 0, ...cleanup) }
     },

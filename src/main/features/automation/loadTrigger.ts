@@ -3,13 +3,13 @@ import type { AutomationRule, ByLoad } from '../../../shared/model/automation.ts
 import { pluralize, formatList } from '../../core/actions/consequence.ts'
 import type { AutomationDeps, Problem } from './deps.ts'
 import { Autoscaler } from './autoscaler.ts'
-import type { Runner } from './runner.ts'
+import type { Runner } from './ruleRunner.ts'
 
-/** Metrics are briefly missing after every start, reconnect and scaling step. That is not reported. */
+/** How long metrics may be missing before it is reported. Short gaps are normal after starts and scaling. */
 const GRACE_PERIOD_MS = 3 * 60_000
 
 interface ScalingState {
-  /** The history of another service, metric or target does not apply. */
+  /** Combines the service, metric and target. The scaling history is reset when the key changes. */
   readonly key: string
   readonly scaler: Autoscaler
   measuredAt: number
@@ -27,7 +27,10 @@ export class LoadTrigger {
     this.#runner = runner
   }
 
-  /** Scales the service at most once per measurement. @returns the rule's problem */
+  /**
+   * Scales the service at most once per measurement.
+   * @returns the rule's problem
+   */
   check(rule: AutomationRule, when: ByLoad, now: Date): Problem | null {
     const { ruleStore: store, loadOf } = this.#deps
     const [action] = rule.actions

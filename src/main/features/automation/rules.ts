@@ -11,10 +11,10 @@ import {
 import type { Caller } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { AutomationDraft, AutomationRule } from '../../../shared/model/automation.ts'
-import { ignoringPastAlerts } from './alertTrigger.ts'
+import { skipPastAlerts } from './alertTrigger.ts'
 import type { StoredRule } from './ruleStore.ts'
 import type { AutomationDeps } from './deps.ts'
-import { withImageMemory } from './imageRuns.ts'
+import { withImageState } from './imageRuleState.ts'
 import { invalidSchedule } from './parseSchedule.ts'
 import { getNextTime } from './readSchedule.ts'
 
@@ -43,7 +43,7 @@ export class Rules {
     const id = keepId ?? randomUUID()
     if (store.find(id) !== null)
       throw new AppError('engine.conflict', `A rule with the id of “${draft.name}” already exists.`)
-    const rule = ignoringPastAlerts(this.#deps, {
+    const rule = skipPastAlerts(this.#deps, {
       ...draft,
       ...(keepId === undefined && { actions: this.#withImageMemory(draft, []) }),
       when,
@@ -57,7 +57,10 @@ export class Rules {
     return rule
   }
 
-  /** The caller becomes the rule's owner. @throws AppError `engine.notFound`, `input.invalid` */
+  /**
+   * The caller becomes the rule's owner.
+   * @throws AppError `engine.notFound`, `input.invalid`
+   */
   change(id: string, to: Partial<AutomationDraft>, caller: Caller): void {
     const { ruleStore: store } = this.#deps
     const { rule, nextAt } = this.get(id)
@@ -69,7 +72,7 @@ export class Rules {
     if (changesBehavior(to)) validateRule(next)
     const hasSameTrigger = rule.on && next.on && isDeepStrictEqual(rule.when, next.when)
     if (hasSameTrigger) store.save(next, nextAt)
-    else store.save(ignoringPastAlerts(this.#deps, { ...next, problem: null }), nextRunTime(next))
+    else store.save(skipPastAlerts(this.#deps, { ...next, problem: null }), nextRunTime(next))
   }
 
   /** @throws AppError `engine.notFound`, `input.invalid` */
@@ -96,11 +99,11 @@ export class Rules {
   }
 
   #withImageMemory({ connectionId, actions }: AutomationDraft, saved: readonly Action[]): Action[] {
-    return withImageMemory(actions, saved, (service) => this.#deps.imageOf?.(connectionId, service))
+    return withImageState(actions, saved, (service) => this.#deps.imageOf?.(connectionId, service))
   }
 }
 
-/** Renaming or disabling a rule is always possible, even if the rule could no longer be created. */
+/** Whether a change needs validation. Renaming or disabling is always allowed, even for an invalid rule. */
 export const changesBehavior = ({ on, when, actions, overlap }: Partial<AutomationDraft>): boolean =>
   on === true || when !== undefined || actions !== undefined || overlap !== undefined
 
@@ -129,12 +132,12 @@ function validateRule({ when, actions }: Pick<AutomationRule, 'when' | 'actions'
     throw invalidSchedule('This date never occurs.')
 }
 
-/** Rules are stored unencrypted, so an action that contains a secret is rejected too. A command line is the exception. */
+/** Also rejects actions that contain a secret, because rules are stored unencrypted. Shell commands are allowed. */
 function rejectUnlessRepeatable(action: Action): void {
   if (mayRepeat(action) && (storesSecretsInRule(action) || isDeepStrictEqual(maskForAudit(action), action)))
     return
   throw new AppError('input.invalid', `“${verbOf(action)}” cannot run automatically.`, {
-    hint: 'Rules scale, restart and update services, run commands, deploy stacks from Git, back up data, drain and activate nodes, pull images and free space.',
+    hint: 'Rules can scale, restart and update services, run commands, deploy stacks from Git, back up data, drain and activate nodes, pull images and free space.',
     field: 'actions',
   })
 }

@@ -3,7 +3,7 @@ import type { AutomationRule } from '../../../shared/model/automation.ts'
 import type { RuleStore, StoredRule, RunReason } from './ruleStore.ts'
 import type { AutomationDeps, Problem } from './deps.ts'
 import { getNextTime } from './readSchedule.ts'
-import type { Runner } from './runner.ts'
+import type { Runner } from './ruleRunner.ts'
 
 type Schedule = Extract<AutomationRule['when'], { kind: 'schedule' }>
 
@@ -13,7 +13,10 @@ const MAX_CLOCK_SKEW_MS = 3_600_000
 const ON_TIME: RunReason = { trigger: 'schedule', why: 'schedule' }
 const LATE: RunReason = { trigger: 'catchUp', why: 'schedule, late' }
 
-/** Starts the rule if it is due. @returns what it is waiting for */
+/**
+ * Starts the rule if it is due.
+ * @returns what it is waiting for
+ */
 export function checkSchedule(
   { ruleStore }: AutomationDeps,
   runner: Runner,
@@ -22,7 +25,7 @@ export function checkSchedule(
   now: Date,
 ): Problem | null {
   const upcoming = getNextTime(schedule, now)
-  // The usual case, which needs no query.
+  // Fast path: the next run time is unchanged, so no database query is needed.
   if (nextAt !== null && nextAt.getTime() === upcoming?.getTime()) return null
   const next = getNextTime(schedule, notBeforeLastRun(ruleStore, rule, now))
   // If the clock was ahead and has been corrected, the stored time is too far in the future.
@@ -42,14 +45,14 @@ export function checkSchedule(
   }
   const reason = isLate ? LATE : ON_TIME
   const blocker = runner.blocker(rule)
-  // The user asked to catch up on missed runs, so this run stays due. The problem raises an alert.
+  // With catch-up enabled, wait for the cluster indefinitely. The returned problem raises an alert.
   if (blocker?.code === 'clusterUnreachable' && schedule.catchUp) return blocker
   if (blocker !== null) return runner.waitOrGiveUp(rule, blocker, reason, next)
   runner.start(rule, reason, next)
   return null
 }
 
-/** Keeps a clock that is set back slightly from making the same run due again. */
+/** Prevents a duplicate run when the system clock is set back slightly. */
 function notBeforeLastRun(ruleStore: RuleStore, rule: AutomationRule, now: Date): Date {
   const lastStart = new Date(ruleStore.latestRun(rule.id)?.beganAt ?? 0)
   return lastStart > now && lastStart.getTime() - now.getTime() < MAX_CLOCK_SKEW_MS ? lastStart : now

@@ -1,4 +1,4 @@
-// The backup status of each volume and database: whether a backup exists, is recent and is known to restore. Pure.
+// The backup status of each volume and database: whether a backup exists, is recent and is known to restore.
 import type { ClusterData, DataSource } from '../../../shared/model/backup.ts'
 import type { DataWithBackups, BackupSummary } from '../../../shared/model/backupOverview.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
@@ -12,8 +12,8 @@ import {
   originOf,
   seriesIdOf,
   type Swarm,
-} from './identity.ts'
-import { isDrop, findProtectedBackups, findSizeDrops } from './retention.ts'
+} from './backupIdentity.ts'
+import { isSizeDrop, findProtectedBackups, findSizeDrops } from './retention.ts'
 
 export interface BackupRule {
   readonly name: string
@@ -30,7 +30,7 @@ export interface BackupRule {
 type Status = Pick<DataWithBackups, 'state' | 'why'>
 
 /**
- * The data with its backups, followed by backups of data that is not in use.
+ * Lists each volume and database with its backups, followed by backups whose source is no longer in use.
  * @param others the other saved connections. Their backups are listed on their own pages; those of unknown swarms are listed here.
  * @param backups the backups of all swarms, newest first
  */
@@ -50,21 +50,21 @@ export function getBackupStatuses(
     seriesIdOf,
   )
   // A node with a hung share cannot list its volumes, but it is not lost.
-  const hung = new Set(
+  const hungNodes = new Set(
     nodes.flatMap(({ hostname, error }) => (error?.code === 'volume.mountFailed' ? hostname : [])),
   )
   const unreachable = new Set(nodes.flatMap(({ hostname, error }) => (error === null ? [] : hostname)))
   const hostnames = new Set(nodes.map(({ hostname }) => hostname))
-  // The first reading has no nodes yet.
+  // The node list is empty until the first scan finishes.
   const isLost = (node: string): boolean =>
-    (unreachable.has(node) && !hung.has(node)) || (hostnames.size > 0 && !hostnames.has(node))
+    (unreachable.has(node) && !hungNodes.has(node)) || (hostnames.size > 0 && !hostnames.has(node))
   const present = data.map((each): DataWithBackups => {
     const dataId = dataIdOf(each)
     const series = own.get(dataId) ?? []
-    const covering = rules.filter(({ sources, stack = each.stack }) =>
+    const matchingRules = rules.filter(({ sources, stack = each.stack }) =>
       sources.length === 0 ? stack === each.stack : sources.some((source) => matchesSource(source, each)),
     )
-    const status = getLostDatabaseStatus(each, series, isLost) ?? stateOf(each, series, covering)
+    const status = getLostDatabaseStatus(each, series, isLost) ?? stateOf(each, series, matchingRules)
     return { ...each, ...status, dataId, cluster: null, copies: toSummaries(series) }
   })
   for (const { dataId } of present) own.delete(dataId)
@@ -78,7 +78,7 @@ export function getBackupStatuses(
     const status: Status = isUnreachable
       ? {
           state: 'unreached',
-          why: hung.has(node)
+          why: hungNodes.has(node)
             ? `${node} cannot list its volumes, because a share is not responding.`
             : `${node} cannot be reached. If it is lost, restore this volume on another node.`,
         }
@@ -105,7 +105,7 @@ export function getBackupStatuses(
   return [...present, ...absent]
 }
 
-/** A rule's source names the node that read a share, but any node can read it. */
+/** Ignores the node when matching a network share, because any node can read it. */
 const matchesSource = (source: DataSource, { source: own, share }: ClusterData): boolean =>
   source.kind === 'volume'
     ? own.kind === 'volume' &&
@@ -167,7 +167,7 @@ export function findBackupProblems(backups: readonly StoredBackup[]): BackupProb
     const why =
       full === null
         ? 'The newest backup is empty. If that is expected, accept the size.'
-        : `A backup ${size} after one of ${formatPreciseBytes(full.bytes)}. The last full backup is kept until you accept the size or remove it.`
+        : `A backup ${size}, but the previous one had ${formatPreciseBytes(full.bytes)}. The last full backup is kept until you accept the size or remove it.`
     problems.push({ state: 'undersized', why })
   }
   return problems
@@ -201,11 +201,11 @@ function stateOf(
   const [problem] = findBackupProblems(backups)
   if (problem !== undefined) return problem
   if (excluded) return { state: 'backedUp', why: null }
-  const at = Date.parse(newest.createdAt)
-  const overdueRule = rules.find(({ due: [latest, before], failed }) => {
+  const newestBackupMs = Date.parse(newest.createdAt)
+  const overdueRule = rules.find(({ due: [latest, previous], failed }) => {
     // The latest run may still be in progress.
-    const needed = failed === null ? before : latest
-    return needed !== undefined && at < needed.getTime()
+    const requiredSince = failed === null ? previous : latest
+    return requiredSince !== undefined && newestBackupMs < requiredSince.getTime()
   })
   if (overdueRule === undefined) return { state: 'backedUp', why: null }
   return {
@@ -218,13 +218,15 @@ function stateOf(
 }
 
 function toSummaries(backups: readonly StoredBackup[]): BackupSummary[] {
-  const guarded = new Set(groupByDestination(backups).flatMap((series) => [...findProtectedBackups(series)]))
+  const protectedBackups = new Set(
+    groupByDestination(backups).flatMap((series) => [...findProtectedBackups(series)]),
+  )
   const drops = groupByDestination(backups).flatMap(findSizeDrops)
   return backups.map((backup) => {
     const { createdAt, node, bytes, storedBytes, encrypted, destination, path } = backup
     const { tested, earlierTest, empty, fileProblem } = backup
     const undersized = drops.some(
-      ({ full, small }) => createdAt >= small.createdAt && (full === null || isDrop(full, backup)),
+      ({ full, small }) => createdAt >= small.createdAt && (full === null || isSizeDrop(full, backup)),
     )
     return {
       createdAt,
@@ -240,7 +242,7 @@ function toSummaries(backups: readonly StoredBackup[]): BackupSummary[] {
       ...(empty === undefined ? {} : { empty }),
       ...(fileProblem === undefined ? {} : { fileProblem }),
       ...(undersized ? { undersized } : {}),
-      ...(guarded.has(backup) ? { protected: true } : {}),
+      ...(protectedBackups.has(backup) ? { protected: true } : {}),
     }
   })
 }

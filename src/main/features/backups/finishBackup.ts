@@ -8,7 +8,7 @@ import type { StepProgress } from '../../core/actions/steps.ts'
 import type { StoredBackup } from './backupTypes.ts'
 import { DAY_MS, latestTest, findSizeDrops } from './retention.ts'
 import { runTest, planTest } from './testBackup.ts'
-import type { BackupTools } from './tools.ts'
+import type { BackupTools } from './backupTools.ts'
 
 const DEFAULT_TEST_EVERY_DAYS = 7
 /** A test ends some time after its run started. Without this margin, a weekly test would slip to the eighth day. */
@@ -53,7 +53,7 @@ export async function* finishBackup(
     if (deleted.length > 0) notes.push(`deleted ${pluralize(deleted.length, 'older backup')}`)
   } catch (error) {
     if (!(error instanceof AppError) && !signal.aborted) throw error
-    // The backup itself is complete, and the next run deletes the rest.
+    // A pruning error does not fail the backup. The next run deletes the remaining expired backups.
     notes.push(`older backups were not deleted${error instanceof AppError ? `: ${error.message}` : ''}`)
   }
   return notes

@@ -13,12 +13,12 @@ import type { DestinationStore } from './destinationStore.ts'
 import { visibleDestination } from './destinationPrivacy.ts'
 import type { Destinations } from './destinations.ts'
 import type { DataSnapshot } from './findData.ts'
-import { belongsTo, dataIdOfBackup } from './identity.ts'
+import { belongsTo, dataIdOfBackup } from './backupIdentity.ts'
 import { previewRetention } from './previewBackup.ts'
-import { readData } from './readData.ts'
+import { readData } from './readDataInventory.ts'
 import { findSizeDrops } from './retention.ts'
 import { createScopedBackups } from './scopedBackups.ts'
-import type { BackupTools } from './tools.ts'
+import type { BackupTools } from './backupTools.ts'
 
 interface BackupHandlerDeps {
   readonly clusters: Clusters
@@ -88,7 +88,7 @@ export function backupsHandlers(deps: BackupHandlerDeps): Handlers['backups'] {
       const state = await clusters.get(connectionId).feed.synced(signal)
       const pendingListings = new Map(
         store.list().map((each) => {
-          // The result is recorded on the destination.
+          // Ignore errors here: `list` saves them as the destination's problem.
           const listed = backupStore.list(each.name, signal).then(
             () => each.name,
             () => each.name,
@@ -111,7 +111,7 @@ export function backupsHandlers(deps: BackupHandlerDeps): Handlers['backups'] {
     previewRetention: async ({ connectionId, ruleId, nextAt, action }, { signal, caller }) => {
       const connection = clusters.connection(connectionId)
       const engine = await clusters.engine(connectionId, signal)
-      // More backups may have passed the age limit by the time of the run.
+      // Evaluate retention at the time of the next run, when more backups may have expired.
       const runsAt = new Date(Math.max(Date.now(), nextAt === null ? 0 : Date.parse(nextAt)))
       const ruleBackups = createScopedBackups(
         {

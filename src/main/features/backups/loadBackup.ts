@@ -19,7 +19,7 @@ import { cleanUpScratch } from './scratchContainers.ts'
 import { isReservedName } from './swapShare.ts'
 import { createHelperContainer, putFiles, writeFiles } from './volumeFiles.ts'
 import { withTransferProgress } from './transferProgress.ts'
-import type { BackupTools } from './tools.ts'
+import type { BackupTools } from './backupTools.ts'
 
 export interface LoadSource {
   readonly backup: StoredBackup
@@ -38,7 +38,7 @@ export interface LoadTarget {
   readonly volume: string
   /** An existing folder in the volume. Files are then unpacked into its subfolder `volume`. */
   readonly folder: string | null
-  /** The layout that the database's service uses. Without it, the image decides. */
+  /** The data layout of the database service. If null, the image's default is used. */
   readonly database: DatabaseStorage | null
 }
 
@@ -52,7 +52,10 @@ type LoadTools = Pick<BackupTools, 'copies' | 'logins'>
 
 const REMOVE_TIMEOUT_MS = 20_000
 
-/** Rethrows errors from the backup, the database server and Docker. @param target null for a test */
+/**
+ * Rethrows errors from the backup, the database server and Docker.
+ * @param target null for a test
+ */
 export async function* loadBackup(
   host: Host,
   { backup, server }: LoadSource,
@@ -71,8 +74,8 @@ export async function* loadBackup(
         if (server === null) {
           const files: ArchiveSummary = { count: 0, samples: new Map() }
           await unpack(engine, target, { data: summarizeArchive(data, files), logins }, signal)
-          const holds = `${pluralize(files.count, 'file')}, ${formatPreciseBytes(backup.bytes)}`
-          return { summary: holds, expected: [...new Set(files.samples.values())] }
+          const summary = `${pluralize(files.count, 'file')}, ${formatPreciseBytes(backup.bytes)}`
+          return { summary, expected: [...new Set(files.samples.values())] }
         }
         const dump = { data, bytes: backup.bytes }
         if (target === null)
@@ -82,8 +85,8 @@ export async function* loadBackup(
           }
         const { mountAt, marker } = target.database ?? (await readImageLayout(engine, server, logins, signal))
         const volume = { name: target.volume, folder: mountAt }
-        const holds = await loadDatabase(engine, { ...server, volume }, dump, logins, signal)
-        return { summary: holds, expected: [{ path: marker, bytes: null }] }
+        const summary = await loadDatabase(engine, { ...server, volume }, dump, logins, signal)
+        return { summary, expected: [{ path: marker, bytes: null }] }
       },
     )
   } catch (error) {
@@ -91,7 +94,7 @@ export async function* loadBackup(
   }
 }
 
-/** The target causes these failures, so their code must not mark the backup as damaged. */
+/** Converts disk-full and permission errors to `operation.failed`, so that the backup is not marked as damaged. */
 export function explainLoadError(
   error: unknown,
   { bytes }: Pick<StoredBackup, 'bytes'>,
@@ -106,7 +109,7 @@ export function explainLoadError(
     )
   if (isShare && /operation not permitted|permission denied|read-only file system/i.test(error.message))
     return new AppError('operation.failed', 'The share does not let root write files and set their owners.', {
-      hint: 'Export it writable and with no_root_squash during the restore.',
+      hint: 'Export the share as writable with no_root_squash during the restore.',
     })
   return error
 }
@@ -119,13 +122,13 @@ async function unpack(
 ): Promise<void> {
   if (target === null || target.folder === null)
     return writeFiles(engine, target?.volume ?? null, { data, logins }, signal)
-  const holder = { volume: target.volume, readOnly: false, paused: [], logins }
-  const container = await createHelperContainer(engine, holder, signal)
+  const helperOptions = { volume: target.volume, readOnly: false, paused: [], logins }
+  const container = await createHelperContainer(engine, helperOptions, signal)
   try {
     await putFiles(engine, { container, path: `/volume/${target.folder}`, data }, signal)
   } finally {
     await removeContainer(engine, container, AbortSignal.timeout(REMOVE_TIMEOUT_MS)).catch(() => {
-      // The next backup or restore removes it.
+      // The next backup or restore removes the leftover container.
     })
   }
 }
@@ -155,7 +158,7 @@ export async function* summarizeArchive(
     entry.on('end', next)
     entry.resume()
   })
-  // Docker reports an invalid archive.
+  // Ignore parse errors. Docker reports them when it extracts the archive.
   tar.on('error', () => {})
   let wake = (): void => {}
   const nextEvent = (): Promise<void> => new Promise((resolve) => (wake = resolve))

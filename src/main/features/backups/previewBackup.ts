@@ -2,15 +2,15 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
-import type { ActionContext, PreviewBody } from '../../core/actions/define.ts'
+import type { ActionContext, PreviewBody } from '../../core/actions/defineAction.ts'
 import { formatUtcTime } from '../cluster/index.ts'
 import { nameOf, type BackupAction, type BackupItem, type BackupPlan, type VolumeItem } from './backupPlan.ts'
 import { isStoppable } from './backUpVolume.ts'
 import type { StoredBackup } from './backupTypes.ts'
 import { checkNotEmpty, describeOmissions } from './createBackups.ts'
-import { dataIdOf, dataIdOfBackup } from './identity.ts'
-import { readPlan } from './readData.ts'
-import type { BackupTools } from './tools.ts'
+import { dataIdOf, dataIdOfBackup } from './backupIdentity.ts'
+import { readPlan } from './readDataInventory.ts'
+import type { BackupTools } from './backupTools.ts'
 
 const MAX_LISTED = 8
 
@@ -158,7 +158,7 @@ async function describeDestination(
     const backups = await tools.copies.listOwn(destination, signal)
     const newest = new Map(backups.toReversed().map((backup) => [dataIdOfBackup(backup), backup.storedBytes]))
     const bytes = dataIds.reduce((sum, id) => sum + (newest.get(id) ?? 0), 0)
-    const size = bytes === 0 ? '' : `Last time, they used ${formatPreciseBytes(bytes)}.`
+    const size = bytes === 0 ? '' : `The previous backups used ${formatPreciseBytes(bytes)}.`
     const deleted = await tools.copies.wouldDelete(destination, dataIds, keep, signal)
     return [consequence('ok', `The backups go to ${destination}.`, size), describeDeletions(deleted)]
   } catch (error) {

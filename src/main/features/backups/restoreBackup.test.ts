@@ -83,7 +83,7 @@ beforeEach(async () => {
   })
 })
 afterEach(async () => {
-  // Test files share their modules.
+  // Restore the mocks, because modules are shared between test files.
   vi.restoreAllMocks()
   await fake.close()
 })
@@ -109,7 +109,7 @@ describe('the swap on a share', () => {
   const STAYS_STOPPED =
     /\.swarmdeck-before-.*\.swarmdeck-restoring-\w+\. web stays stopped.*docker service scale web=1/
 
-  /** A status of null is a lost connection. */
+  /** A null exit status simulates a lost connection. */
   async function restore(statuses: Record<string, number | null>) {
     const { follow, leftovers } = await restoreBackup(action, context())
     if (follow.kind !== 'steps') throw new Error('Expected a restore with steps')
@@ -130,8 +130,8 @@ describe('the swap on a share', () => {
   }
 
   it.each([
-    ['cannot be undone', { swap: swapShare.SHARE_IS_MIXED, check: swapShare.SHARE_IS_MIXED }],
-    ['is killed', { swap: 137, check: swapShare.SHARE_IS_MIXED }],
+    ['cannot be undone', { swap: swapShare.EXIT_SWAP_INCOMPLETE, check: swapShare.EXIT_SWAP_INCOMPLETE }],
+    ['is killed', { swap: 137, check: swapShare.EXIT_SWAP_INCOMPLETE }],
     ['has an unknown result', { swap: null, check: null }],
   ])('leaves the services stopped if it %s', async (_, statuses) => {
     expect((await restore(statuses)).error).toMatch(STAYS_STOPPED)

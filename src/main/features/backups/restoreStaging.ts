@@ -8,8 +8,13 @@ import type { Host } from '../../core/hosts/host.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { createVolume, listVolumeContainers, removeVolume, inspectVolume } from '../storage/index.ts'
 import { isAbandoned, scratchLabel, scratchLabels } from './scratchContainers.ts'
-import { runShareScript, SHARE_IS_MIXED, shareStagingFolder } from './swapShare.ts'
-import { BEFORE_IS_UNUSED, describeFileFailure, runVolumeScript, type ScriptResult } from './swapVolumes.ts'
+import { runShareScript, EXIT_SWAP_INCOMPLETE, shareStagingFolder } from './swapShare.ts'
+import {
+  EXIT_SWAP_NOT_STARTED,
+  describeFileFailure,
+  runVolumeScript,
+  type ScriptResult,
+} from './swapVolumes.ts'
 
 /** Holds a `Staging` as JSON. */
 export const stagingLabel = 'swarmdeck.restore-staging'
@@ -42,11 +47,11 @@ export async function createStaging(host: Host, staging: Staging, signal: AbortS
   await createVolume(await host.engine(signal), volume, signal)
 }
 
-/** From now on, the next restore on the node removes the volume if it is still there. */
+/** Marks the staging volume as unused, so that the next restore on the node can remove it. */
 export const releaseStaging = ({ staging }: Staging): void => void active.delete(staging)
 
 /**
- * Removes only the loaded backup, and a volume for the earlier data that has stayed empty.
+ * Removes the staged backup. The volume created for the previous data is removed only if it is empty.
  * @param needsRepair whether a swap may have started and not finished
  * @returns `isUntouched` if the repair found that the target still has its earlier data
  */
@@ -62,7 +67,7 @@ export async function removeStaging(
   if ((await inspectVolume(engine, staging.staging, signal)) === null) return { isUntouched }
   const job = { host, image, logins, volume: target }
   const failure = (result: ScriptResult): AppError =>
-    result.status === SHARE_IS_MIXED
+    result.status === EXIT_SWAP_INCOMPLETE
       ? mixedShareError(staging)
       : new AppError('host.commandFailed', `Cleaning up ${target} failed: ${describeFileFailure(result)}.`)
   // Mounting a volume that is gone would create an empty one.
@@ -71,7 +76,7 @@ export async function removeStaging(
     if (result.status !== 0) throw failure(result)
   } else if (!isShare && needsRepair) {
     const result = await runVolumeScript(job, 'repair', staging, signal)
-    isUntouched = result.status === BEFORE_IS_UNUSED
+    isUntouched = result.status === EXIT_SWAP_NOT_STARTED
     if (isUntouched && before !== null) await removeVolume(engine, before, false, signal)
     else if (result.status !== 0) throw failure(result)
   }
@@ -88,7 +93,7 @@ const mixedShareError = ({ staging, target, before }: Staging): AppError =>
 
 const volumeList = z.object({ Volumes: list(z.object({ Name: z.string(), Labels: labelMap })) })
 
-/** Tries every staging volume that no running restore uses, then throws the first error. */
+/** Removes staging volumes that no running restore uses. Continues past failures, then throws the first error. */
 export async function removeAbandonedStaging(
   host: Host,
   logins: RegistryAuthProvider,

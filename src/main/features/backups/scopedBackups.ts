@@ -5,7 +5,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { retentionPolicy, type RetentionPolicy } from '../../../shared/model/backup.ts'
 import type { Log } from '../../core/deps.ts'
 import type { BackupStore, ScopedBackups, BackupRef, StoredBackup } from './backupTypes.ts'
-import { belongsTo, dataIdOfBackup, type Swarm } from './identity.ts'
+import { belongsTo, dataIdOfBackup, type Swarm } from './backupIdentity.ts'
 import { toFailedTest, folderOf, isEmptySummary } from './manifests.ts'
 import { findExpiredBackups } from './retention.ts'
 
@@ -78,7 +78,7 @@ export function createScopedBackups(
       return [...new Set(dataIds)].flatMap((dataId) => {
         const series = byData.get(dataId) ?? []
         if (series[0] === undefined) return []
-        // Assumes a healthy backup of the same size. Any other outcome deletes less.
+        // Assume that the next backup is healthy and the same size, which is the case that deletes the most backups.
         const { tested: _, fileProblem: __, empty: ___, ...newest } = series[0]
         const next = { ...newest, dataId, ruleId, createdAt: now().toISOString() }
         return findExpiredBackups([next, ...series], ruleId, keep, now())
@@ -90,7 +90,7 @@ export function createScopedBackups(
       // A series spans several folders after a connection or a share's volume was renamed.
       const folders = [added, ...sameData(store.listCached(), added)].map(({ path }) => folderOf(path))
       const series = sameData(await store.listFolders(added.destination, folders, signal), added)
-      // If another run overlapped, the new backup is not the newest of its series.
+      // Never delete the backup that was just added, even if a concurrent run created a newer one.
       const expired = findExpiredBackups(series, ruleId, keep, now()).filter(
         ({ path }) => path !== added.path,
       )

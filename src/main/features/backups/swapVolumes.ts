@@ -1,5 +1,5 @@
-// Puts a loaded backup into a local volume by renaming Docker's folders, which takes no time and no disk space.
-// The earlier data goes straight to its own volume. The staging volume never holds it, and is therefore always safe to remove.
+// Swaps a staged backup into a local volume by renaming Docker's data folders, which is instant and needs no extra space.
+// The old data moves directly to a separate volume, so the staging volume is always safe to remove.
 import { dirname } from 'node:path/posix'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
@@ -13,7 +13,7 @@ import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { scratchLabels, uninterruptibleLabel } from './scratchContainers.ts'
 
 /** Exit status of `repair`: the swap never started, and the volume for the earlier data is empty. */
-export const BEFORE_IS_UNUSED = 80
+export const EXIT_SWAP_NOT_STARTED = 80
 
 const START = 'cd "$1" || exit 1; staged=$2/_data target=$3/_data before=${4:+$4/_data}'
 
@@ -29,18 +29,18 @@ export const volumeScripts = {
     '[ -e "$target" ] || [ -z "$before" ] || mv "$before" "$target"',
     'exit 1',
   ].join('\n'),
-  /** No task can start on a volume whose folder is missing, so a swap interrupted between renames is safe to finish. */
+  /** Finishes an interrupted swap. This is safe because no task can start while the volume's folder is missing. */
   repair: [
     START,
     'if [ -d "$3" ] && [ ! -e "$target" ]; then mv "$staged" "$target" || exit 1; fi',
     '[ -n "$before" ] && [ -d "$4" ] && [ -d "$staged" ] || exit 0',
-    `[ -e "$before" ] && ! rmdir "$before" || exit ${BEFORE_IS_UNUSED}`,
+    `[ -e "$before" ] && ! rmdir "$before" || exit ${EXIT_SWAP_NOT_STARTED}`,
   ].join('\n'),
 } as const
 
 export interface ScriptJob {
   readonly host: Host
-  /** Must have a shell. */
+  /** The image that runs the script. It must contain a shell. */
   readonly image: string
   readonly logins: RegistryAuthProvider
   /** The volume name used in error messages. */
@@ -49,7 +49,7 @@ export interface ScriptJob {
 
 export interface ScriptResult {
   readonly status: number
-  /** The last lines, if the status is not 0. */
+  /** The last lines of the script's output, if its exit status is not 0. */
   readonly output: string
 }
 
@@ -76,7 +76,7 @@ const SYSTEM_REASONS = new RegExp(
   'gi',
 )
 
-/** Keeps only the system's reasons, such as `Permission denied`, because the output also names the user's files. */
+/** Extracts only OS error messages, such as `Permission denied`, because the full output contains user file names. */
 export function describeFileFailure({ status, output }: ScriptResult): string {
   return [...new Set(output.match(SYSTEM_REASONS))].join('; ') || `status ${status}`
 }
@@ -116,7 +116,7 @@ export async function runScript(
 export interface SwapNames {
   readonly staging: string
   readonly target: string
-  /** Receives the target's current data. Null if the target is new. */
+  /** The volume that receives the target volume's current data. Null if the target volume is new. */
   readonly before: string | null
 }
 
@@ -145,7 +145,7 @@ export const notSwappableError = (volume: string): AppError =>
     { field: 'into', hint: 'Restore into a new volume.' },
   )
 
-/** The first of the images that the node has and that contains a shell. */
+/** Returns the first image in `images` that exists on the node and contains a shell. */
 export async function findImageWithShell(
   engine: Engine,
   images: readonly string[],

@@ -10,7 +10,7 @@ import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { isAvailableManager } from '../nodes/index.ts'
 import { formatList } from '../../core/actions/consequence.ts'
 import { changeSwarm, isAutolocked, readSwarm, unchanged } from './rawSwarm.ts'
-import type { ClusterTools } from './tools.ts'
+import type { ClusterTools } from './clusterTools.ts'
 
 export type AutolockAction = ActionOf<'swarm.autolock'>
 export type RotateUnlockKeyAction = ActionOf<'swarm.rotateUnlockKey'>
@@ -30,9 +30,9 @@ export async function setAutolock(
   )
   const wasOn = isAutolocked(before)
   // Turning autolock on generates a new key. As with a rotation, it replaces a previously saved key.
-  const replaces = !wasOn && unlockKeys.current(before.ID) !== null
+  const replacesSavedKey = !wasOn && unlockKeys.current(before.ID) !== null
   const message = action.on
-    ? action.keepKey || replaces
+    ? action.keepKey || replacesSavedKey
       ? await saveKey(engine, unlockKeys, before.ID, signal)
       : null
     : await releaseKey(engine, unlockKeys, before.ID, signal)
@@ -44,7 +44,7 @@ export async function setAutolock(
       detail: wasOn === action.on ? `Autolock was already ${state}` : `Autolock is ${state}`,
     },
     warnings: message === null ? [] : [message],
-    // Turning autolock off cannot be undone, because that would generate a new key without showing or saving it.
+    // Offer no undo for turning autolock off: turning it back on would generate a key that is not shown or saved.
     undo: action.on && !wasOn ? { kind: 'swarm.autolock', on: false, keepKey: false } : null,
     action,
   }
@@ -62,12 +62,12 @@ export async function rotateUnlockKey(
 ): Promise<AcceptedAction> {
   if (!isAutolocked(await readSwarm(engine, signal))) throw autolockOffError()
   const before = await changeSwarm(engine, unchanged, { rotateManagerUnlockKey: 'true' }, signal)
-  const replaced =
+  const saveMessage =
     unlockKeys.current(before.ID) === null ? null : await saveKey(engine, unlockKeys, before.ID, signal)
   return {
     target: { kind: 'cluster', id: before.ID, name: connection.name },
     follow: { kind: 'nothing', detail: 'The unlock key was rotated' },
-    warnings: replaced === null ? [] : [replaced],
+    warnings: saveMessage === null ? [] : [saveMessage],
     undo: null,
     action,
   }
@@ -78,7 +78,7 @@ export const autolockOffError = (): AppError =>
     hint: 'Turn autolock on first.',
   })
 
-/** These managers miss any key change, so they still need the old key when they return. */
+/** Unreachable managers miss a key change, so they still need the old unlock key when they return. */
 export const unreachableManagers = (nodes: readonly SwarmNode[]): string[] =>
   nodes.filter((node) => node.manager !== null && !isAvailableManager(node)).map(({ hostname }) => hostname)
 
@@ -105,7 +105,7 @@ async function releaseKey(
   const reason = await findReasonToKeepKey(engine, signal)
   if (reason !== null)
     return unlockKeys.current(swarmId) === null ? null : `The unlock key remains saved: ${reason}`
-  // Delete it even if this process cannot decrypt it, such as a key saved by the desktop app in browser mode.
+  // Delete the key even if this process cannot decrypt it, as when browser mode finds a key saved by the desktop app.
   await unlockKeys.retire(swarmId)
   return null
 }

@@ -6,7 +6,7 @@ import type { Shell } from '../../core/hosts/host.ts'
 import { inspectRaftNode, type RaftMachine } from './raftState/inspectNode.ts'
 import { retryTransient } from './raftState/retryTransient.ts'
 import { requestJson } from '../../core/docker/readRequests.ts'
-import { readMembership, type SwarmMembership } from '../../core/docker/membership.ts'
+import { readMembership, type SwarmMembership } from '../../core/docker/swarmMembership.ts'
 import { parseRecord, text } from '../../core/docker/fieldSchemas.ts'
 import type { StepProgress, Outcome } from '../../core/actions/steps.ts'
 import { sendKey } from './unlockAction.ts'
@@ -21,7 +21,7 @@ export async function dockerRootDir(engine: Engine, signal: AbortSignal): Promis
   return parseRecord(rootRecord, raw, 'the system info').DockerRootDir || '/var/lib/docker'
 }
 
-/** If Docker has just restarted, the connection is about to drop, so allow time to retry. */
+/** Allows time to reconnect, because the connection drops if Docker has just restarted. */
 const INSPECT_RETRY_MS = 20_000
 
 export async function* inspectWithRetry(
@@ -38,7 +38,7 @@ export async function* inspectWithRetry(
 interface WaitOptions {
   readonly engine: (signal: AbortSignal) => Promise<Engine>
   readonly name: string
-  /** Used if the manager restarts locked. Empty if there is no key. */
+  /** The unlock key, used if the manager is locked after the restart. Empty if there is no key. */
   readonly key: string
   readonly signal: AbortSignal
   readonly timeoutMs: number
@@ -97,7 +97,7 @@ export const isActiveManager = ({ state, manager, error }: SwarmMembership): boo
 /** Right after starting, a manager may briefly report that it is a worker. */
 const ROLE_SETTLE_MS = 10_000
 
-/** Accepts an active manager, or a node that stays a worker because it was demoted while down. Stateful. */
+/** Returns a stateful check that passes once the node is an active manager, or has settled as a worker after a demotion. */
 export function createRejoinCheck(): (membership: SwarmMembership) => boolean {
   let workerSince: number | null = null
   return (membership) => {

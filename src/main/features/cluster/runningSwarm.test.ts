@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { readMembership } from '../../core/docker/membership.ts'
+import { readMembership } from '../../core/docker/swarmMembership.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { findRunningSwarm } from './runningSwarm.ts'
 import { fakeSwarm, type FakeSwarm, type FakeSwarmOptions } from '../../../testing/engine/fakeSwarm.ts'
@@ -18,7 +18,7 @@ afterEach(async () => {
 
 interface Scenario {
   readonly advertise?: string
-  /** The state behind the other connection. Null if it is disconnected. */
+  /** The swarm that the second connection points to. Null if it is disconnected. */
   readonly other?: FakeSwarmOptions | null
   /** Whether both connections point to the same daemon. */
   readonly same?: boolean

@@ -3,12 +3,12 @@ import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { inspectRaftNode, type RaftMachine } from './raftState/inspectNode.ts'
-import { readMembership, type SwarmMembership } from '../../core/docker/membership.ts'
+import { readMembership, type SwarmMembership } from '../../core/docker/swarmMembership.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { dockerRootDir } from './restartChecks.ts'
 import { assertNotRedacted } from '../../core/docker/redactSecrets.ts'
-import type { ClusterTools } from './tools.ts'
+import type { ClusterTools } from './clusterTools.ts'
 
 export type ForceNewAction = ActionOf<'swarm.forceNew'>
 
@@ -106,8 +106,8 @@ async function hasLeader(
 }
 
 /**
- * Without a leader, only the disk shows whether autolock is on. Forcing with an encrypted key drops the node out
- * of its swarm, and the next init erases its state. Forcing is therefore refused if the disk cannot be read.
+ * Reads the autolock status from disk, because the API cannot report it without a leader. Throws if the disk is
+ * unreadable: forcing a new cluster with an encrypted key removes the node from the swarm and can erase its state.
  */
 async function inspectDisk(
   engine: Engine,

@@ -10,7 +10,7 @@ import {
 import { AppError } from '../../../shared/errors.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import { consequence, formatList } from '../../core/actions/consequence.ts'
-import type { ActionContext } from '../../core/actions/define.ts'
+import type { ActionContext } from '../../core/actions/defineAction.ts'
 import type { Step } from '../../core/actions/steps.ts'
 import {
   attachNetwork,
@@ -58,27 +58,31 @@ function pointsTo(spec: RawSpec, name: string, { prefix }: DatabaseRecord): bool
   return url === undefined ? host === name : url.includes(`@${name}:`)
 }
 
-/** Keeps variables that now point elsewhere. @param network the network id, or undefined if it no longer exists */
+/**
+ * Removes the database's network, secret and variables from the app. Keeps variables that point to another host.
+ * @param network the network ID, or undefined if it no longer exists
+ */
 export function withoutAccess(
   spec: RawSpec,
   name: string,
   record: DatabaseRecord,
   network: string | undefined,
 ): RawSpec {
-  const own = pointsTo(spec, name, record) ? variableNames(record) : []
+  const databaseVariables = pointsTo(spec, name, record) ? variableNames(record) : []
   const env = Object.entries(variablesOf(spec))
   const secrets = secretsOf(spec)
   const others = secrets.filter((each) => each.name !== passwordSecretName(name))
   let next = network === undefined ? spec : detachNetwork(spec, network)
-  if (own.length > 0) next = withEnv(next, Object.fromEntries(env.filter(([key]) => !own.includes(key))))
+  if (databaseVariables.length > 0)
+    next = withEnv(next, Object.fromEntries(env.filter(([key]) => !databaseVariables.includes(key))))
   return others.length === secrets.length ? next : withSecrets(next, others)
 }
 
-/** Errors: `input.invalid` at `prefix` if existing variables would be overwritten. */
+/** Throws `input.invalid` if attaching the database would overwrite existing variables. */
 export function assertVariablesUnused(spec: RawSpec, record: DatabaseRecord): void {
-  const taken = variableNames(record).filter((name) => Object.hasOwn(variablesOf(spec), name))
-  if (taken.length > 0)
-    throw new AppError('input.invalid', `${spec.Name} already has ${formatList(taken)}.`, {
+  const conflictingNames = variableNames(record).filter((name) => Object.hasOwn(variablesOf(spec), name))
+  if (conflictingNames.length > 0)
+    throw new AppError('input.invalid', `${spec.Name} already has ${formatList(conflictingNames)}.`, {
       field: 'prefix',
       hint: 'Choose another prefix, or remove these variables from the app first.',
     })
@@ -88,7 +92,7 @@ interface AttachOptions {
   readonly app: RawService
   readonly name: string
   readonly record: DatabaseRecord
-  /** How this app was attached before. */
+  /** The previous record, if the database was already assigned to this app. */
   readonly former?: DatabaseRecord | undefined
   readonly password: (manager: Engine, signal: AbortSignal) => Promise<string>
 }
@@ -102,12 +106,15 @@ export const attachStep = ({ app, name, record, former, password }: AttachOption
     const secret = isFile ? await readObject(engine, 'secret', passwordSecretName(name), signal) : null
     const variables = connectionVariables(name, record, isFile ? '' : await password(engine, signal))
     const apply = ({ Spec }: RawService): RawSpec => {
-      const bare = [former ?? record, record].reduce(
+      const detachedSpec = [former ?? record, record].reduce(
         (spec, each) => withoutAccess(spec, name, each, undefined),
         Spec,
       )
-      assertVariablesUnused(bare, record)
-      const next = withEnv(attachNetwork(bare, network), { ...variablesOf(bare), ...variables })
+      assertVariablesUnused(detachedSpec, record)
+      const next = withEnv(attachNetwork(detachedSpec, network), {
+        ...variablesOf(detachedSpec),
+        ...variables,
+      })
       return secret === null
         ? next
         : withSecrets(next, [...secretsOf(next), { id: secret.ID, name: passwordSecretName(name) }])
@@ -115,7 +122,8 @@ export const attachStep = ({ app, name, record, former, password }: AttachOption
     const { desired = 0, running = 0, crashLoop = null } = tools.state().services.get(app.ID) ?? {}
     if (desired === 0 || (running > 0 && crashLoop === null))
       return yield* updateAndWait({ id: app.ID, name: record.app }, { apply }, tools, signal)
-    // A failing app may need a second database to start. Updating twice puts this database in the rollback spec, too.
+    // The app is already failing, perhaps because it needs a second database. Apply the update twice, so that an
+    // automatic rollback keeps this database attached.
     await changeService(engine, app.ID, { apply }, signal)
     await changeService(engine, app.ID, { apply }, signal)
     return {

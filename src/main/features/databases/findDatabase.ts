@@ -10,7 +10,7 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import type { ActionContext } from '../../core/actions/define.ts'
+import type { ActionContext } from '../../core/actions/defineAction.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
 import { databaseError } from '../backups/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -29,7 +29,7 @@ export interface FoundDatabase {
   readonly state: ClusterState
 }
 
-/** Errors: `engine.notFound`, `input.invalid` at `service` if it is not a managed database. */
+/** Errors: `engine.notFound`, `input.invalid` if the service is not a managed database. */
 export async function findDatabase(
   reference: string,
   { engine, tools, signal }: ActionContext,
@@ -74,7 +74,7 @@ type NodeAccess = Pick<ActionTools, 'nodeHost'>
 export const engineOn = async (nodeId: string, tools: NodeAccess, signal: AbortSignal): Promise<Engine> =>
   (await tools.nodeHost(nodeId, signal)).engine(signal)
 
-/** Swarm would replace a missing volume with an empty one. Errors: `engine.notFound`, node connection errors. */
+/** Throws `engine.notFound` if the volume is missing, because Swarm would silently create an empty volume. */
 export async function assertVolumeExists(
   data: StoredData,
   node: SwarmNode,
@@ -134,7 +134,10 @@ export async function findRunningContainer(
   return { engine: await engineOn(task.nodeId, tools, signal), container: task.containerId }
 }
 
-/** Returns stdout. Errors: `host.commandFailed`. @param failure the start of the error message */
+/**
+ * Returns stdout. Errors: `host.commandFailed`.
+ * @param failure the start of the error message
+ */
 export async function runInContainer(
   { engine, container }: RunningContainer,
   script: string,

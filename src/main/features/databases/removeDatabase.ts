@@ -1,13 +1,13 @@
-// Removes a database. If its data is kept, so is its secret, whose labels record where the data is.
+// Removes a database. If the data is kept, the password secret is kept too and labeled with the data's location.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { engines } from '../../../shared/databases/databaseEngines.ts'
 import { toRetainedLabel, passwordSecretName } from '../../../shared/databases/databaseRecord.ts'
 import { consequence, formatList } from '../../core/actions/consequence.ts'
-import { defineAction, type ActionContext } from '../../core/actions/define.ts'
+import { defineAction, type ActionContext } from '../../core/actions/defineAction.ts'
 import type { Step } from '../../core/actions/steps.ts'
 import { labelObject } from '../secrets/index.ts'
 import { planAppDetach, ignoreNotFound } from './appAccess.ts'
-import { clientsOf } from './clients.ts'
+import { clientsOf } from './databaseClients.ts'
 import { acceptWithSteps } from './databaseSteps.ts'
 import { engineOn, findDatabase, findDataNode, getCurrentData, unknownLocationError } from './findDatabase.ts'
 import { removeNetworkStep, removeSecretStep, removeServiceStep, removeVolumeStep } from './removalSteps.ts'

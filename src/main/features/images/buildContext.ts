@@ -34,7 +34,7 @@ export const contextFromFiles = (files: readonly StackFile[]): BuildContext =>
   )
 
 export interface FolderOptions {
-  /** If omitted, any Dockerfile may be built later, so only .dockerignore applies. */
+  /** The Dockerfile to build. If omitted, Dockerfile-specific ignore files are not applied. */
   readonly dockerfile?: string
   /** Paths to include recursively, regardless of the ignore file. */
   readonly alwaysInclude?: readonly string[]
@@ -77,29 +77,29 @@ export async function contextFromFolder(
     const found = await readdir(join(folder, directory), { withFileTypes: true })
     for (const each of found.sort((a, b) => (a.name < b.name ? -1 : 1))) {
       const path = directory === '' ? each.name : `${directory}/${each.name}`
-      const full = join(folder, path)
+      const fullPath = join(folder, path)
       const isSkipped = isExcluded(path)
       // Enter an ignored folder if a `!` rule could match something inside it.
       const shouldVisit = !isSkipped || (each.isDirectory() && hasExceptions)
       // Ignored paths often belong to a container's user and cannot be read.
       const isUnreadable =
-        shouldVisit && ignores(path) && !each.isSymbolicLink() && !(await canRead(full, each))
+        shouldVisit && ignores(path) && !each.isSymbolicLink() && !(await canRead(fullPath, each))
       if (isSkipped || isUnreadable) ignored++
       if (!shouldVisit || isUnreadable) continue
-      const stat = await lstat(full)
-      const isExecutable = each.isDirectory() || index.executables?.has(full) === true
-      // The modes in a checkout depend on the system and the umask, but the image must not.
+      const stat = await lstat(fullPath)
+      const isExecutable = each.isDirectory() || index.executables?.has(fullPath) === true
+      // Use fixed file modes for a Git checkout, so that the image does not depend on the OS or umask.
       const mode = index.executables === null ? archiveMode(stat.mode) : isExecutable ? 0o755 : 0o644
       const target = each.isSymbolicLink()
-        ? toPosixPath(await readlink(full), process.platform)
-        : index.textLinks.get(full)
+        ? toPosixPath(await readlink(fullPath), process.platform)
+        : index.textLinks.get(fullPath)
       if (each.isDirectory()) {
         if (!isExcluded(path)) entries.push({ path, mode, content: { kind: 'folder' } })
         await walk(path)
       } else if (target !== undefined) entries.push({ path, mode: 0o777, content: { kind: 'link', target } })
       else if (each.isFile()) {
         bytes += stat.size
-        const content = { kind: 'file', size: stat.size, read: () => createReadStream(full) } as const
+        const content = { kind: 'file', size: stat.size, read: () => createReadStream(fullPath) } as const
         entries.push({ path, mode, content })
       }
       if (entries.length > MAX_FILES) throw tooLargeError(`more than ${MAX_FILES} files`)
@@ -167,7 +167,7 @@ export async function readContextFile({ entries }: BuildContext, path: string): 
   return decodeTextFile(Buffer.concat(chunks))
 }
 
-/** For a folder that is about to be deleted. Errors: `input.invalid` above 512 MiB. */
+/** Reads all files into memory, so that their folder can be deleted. Throws `input.invalid` above 512 MiB. */
 export async function loadIntoMemory(context: BuildContext): Promise<BuildContext> {
   if (context.bytes > 512 * 1024 ** 2) throw tooLargeError('more than 512 MiB')
   const entries: TarEntry[] = []
@@ -205,7 +205,7 @@ const canRead = (path: string, entry: Dirent): Promise<boolean> =>
     () => false,
   )
 
-/** Keeps all Dockerfiles, because any of them may be chosen later. `applyIgnoreFile` then removes the rest. */
+/** Never ignores Dockerfiles, because the user has not chosen one yet. `applyIgnoreFile` filters them later. */
 const createIgnoreFilter = (text: string): ((path: string) => boolean) => {
   const isExcluded = readDockerignore(text)
   return (path) => path !== '.dockerignore' && !/(^|\/)[^/]*Dockerfile[^/]*$/i.test(path) && isExcluded(path)

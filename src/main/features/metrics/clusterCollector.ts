@@ -7,7 +7,7 @@ import { WakeableTimer } from '../../core/jobs/wakeableTimer.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { computeNodeMetrics } from './nodeMetrics.ts'
 import { NodeCollector } from './nodeCollector.ts'
-import type { TaskContainer, Reader } from './reader.ts'
+import type { TaskContainer, Reader } from './openReader.ts'
 import { NodeTaskMetrics } from './taskMetrics.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { memoize } from '../../../shared/util/memoize.ts'
@@ -19,7 +19,10 @@ export interface MetricsSnapshot extends Omit<ClusterMetrics, 'tasks'> {
 }
 
 export interface CollectorDeps {
-  /** Connects and waits for the cluster state. @throws AppError if that fails */
+  /**
+   * Connects and waits for the cluster state.
+   * @throws AppError if that fails
+   */
   readonly connect: (signal: AbortSignal) => Promise<unknown>
   /** Null while disconnected. Never connects. */
   readonly clusterState: () => ClusterState | null
@@ -30,9 +33,9 @@ export interface CollectorDeps {
 }
 
 const WATCHED_INTERVAL_MS = 5_000
-/** Without watchers, metrics are collected only for the history. */
+/** The poll interval when no client is watching, and metrics are collected only for the history. */
 const BACKGROUND_INTERVAL_MS = 60_000
-/** Rates need two readings, so the second follows quickly. */
+/** The second reading is taken soon after the first, because computing rates needs two readings. */
 const SECOND_READ_DELAY_MS = 1_000
 /** Fractions of the interval: how long a round waits for slow nodes, and how long late results are batched. */
 const ROUND_WAIT_RATIO = 0.3
@@ -62,20 +65,23 @@ export class ClusterCollector {
     this.#deps = deps
   }
 
-  /** Yields all metrics after each reading. @throws AppError if the cluster cannot be read at all */
+  /**
+   * Yields all metrics after each reading.
+   * @throws AppError if the cluster cannot be read at all
+   */
   async *watch(signal: AbortSignal): AsyncGenerator<MetricsSnapshot, void, undefined> {
     await this.#deps.connect(signal)
     const release = this.#hold()
-    let shown: MetricsSnapshot | null = null
+    let lastYielded: MetricsSnapshot | null = null
     const subscribe = (listener: () => void): (() => void) => {
       this.#listeners.add(listener)
       return () => this.#listeners.delete(listener)
     }
     try {
       for await (const _ of watchChanges(subscribe, signal)) {
-        if (this.#latest === null || this.#latest === shown) continue
-        shown = this.#latest
-        yield shown
+        if (this.#latest === null || this.#latest === lastYielded) continue
+        lastYielded = this.#latest
+        yield lastYielded
       }
     } finally {
       release()
@@ -137,15 +143,15 @@ export class ClusterCollector {
         await this.#round(state, signal)
         rounds += 1
       }
-      // Nodes that were late for the first round have no rates before the second.
+      // Start the second round sooner if slow nodes missed the first and have no rates yet.
       const lacksRates =
         rounds === 1 && [...this.#nodes.values()].some(({ hasRates, error }) => !hasRates && error === null)
-      const watched = lacksRates ? WATCHED_INTERVAL_MS : getIntervalMs(state)
-      const intervalMs = this.#watchers > 0 ? watched : BACKGROUND_INTERVAL_MS
-      const left = (ms: number): number => Math.max(0, startedAt + ms - performance.now())
-      if (state !== null) await this.#pulse.wait(left(intervalMs), signal)
+      const watchedIntervalMs = lacksRates ? WATCHED_INTERVAL_MS : getIntervalMs(state)
+      const intervalMs = this.#watchers > 0 ? watchedIntervalMs : BACKGROUND_INTERVAL_MS
+      const remainingMs = (ms: number): number => Math.max(0, startedAt + ms - performance.now())
+      if (state !== null) await this.#pulse.wait(remainingMs(intervalMs), signal)
       // Each opened page requests a round, which takes seconds in a large cluster, so enforce a minimum interval.
-      await pause(left(watched - WATCHED_INTERVAL_MS + SECOND_READ_DELAY_MS), signal)
+      await pause(remainingMs(watchedIntervalMs - WATCHED_INTERVAL_MS + SECOND_READ_DELAY_MS), signal)
     }
   }
 
@@ -173,22 +179,25 @@ export class ClusterCollector {
     const containers = containersByNode(state.tasks)
     let isOnTime = this.#watchers > 0
     const all = Promise.all(
-      nodeIds.map(async (nodeId, at) => {
+      nodeIds.map(async (nodeId, index) => {
         const node = this.#node(nodeId)
-        if (at >= READ_BATCH_SIZE) await pause(Math.floor(at / READ_BATCH_SIZE) * READ_BATCH_DELAY_MS, signal)
+        if (index >= READ_BATCH_SIZE)
+          await pause(Math.floor(index / READ_BATCH_SIZE) * READ_BATCH_DELAY_MS, signal)
         if (signal.aborted) return
         await node.read(containers.get(nodeId) ?? [], signal)
         if (!isOnTime) await this.#schedulePublish(state, signal)
       }),
     )
-    // Do not delay the first metrics just because the cluster is large.
+    // Use the short interval for the first round, so that large clusters also show metrics quickly.
     const intervalMs = this.#latest === null ? WATCHED_INTERVAL_MS : getIntervalMs(state)
     const done = new AbortController()
-    const until = AbortSignal.any([signal, done.signal])
+    const waitSignal = AbortSignal.any([signal, done.signal])
     // A new watcher ends the long background wait.
     await Promise.race([
       all,
-      isOnTime ? pause(ROUND_WAIT_RATIO * intervalMs, until) : this.#pulse.wait(BACKGROUND_WAIT_MS, until),
+      isOnTime
+        ? pause(ROUND_WAIT_RATIO * intervalMs, waitSignal)
+        : this.#pulse.wait(BACKGROUND_WAIT_MS, waitSignal),
     ])
     done.abort()
     isOnTime = false
@@ -227,7 +236,7 @@ export class ClusterCollector {
       error === null ? [] : [{ nodeId, error }],
     )
     if (read.length === 0 && failed.length === 0) return
-    const lacking = [...this.#nodes].flatMap(([nodeId, node]) =>
+    const partialErrors = [...this.#nodes].flatMap(([nodeId, node]) =>
       node.error === null && node.partialError !== null ? [{ nodeId, error: node.partialError }] : [],
     )
     const tasks = read.flatMap(({ nodeId }) => this.#nodes.get(nodeId)?.tasks ?? [])
@@ -245,7 +254,7 @@ export class ClusterCollector {
         tasks.flatMap((node) =>
           kind === 'service' ? node.ofService(id) : node.nodeId === id ? [...node] : [],
         ),
-      missing: [...failed, ...lacking].map(({ nodeId, error }) => ({ nodeId, error: error.toData() })),
+      missing: [...failed, ...partialErrors].map(({ nodeId, error }) => ({ nodeId, error: error.toData() })),
     }
     for (const listener of this.#listeners) listener()
   }

@@ -17,20 +17,23 @@ import { readDisk } from '../../core/nodeLinks/readDisk.ts'
 import { readDemoHistory } from './demoReader.ts'
 import { buildCharts, type Charts } from './history/buildCharts.ts'
 import { ranges, type HistoryRange } from './history/resolutions.ts'
-import type { History } from './history/history.ts'
+import type { History } from './history/historyClient.ts'
 import type { Subject } from './history/series.ts'
 import { toSamples } from './history/toSamples.ts'
 import { DiskAnalyzer } from './diskAnalyzer.ts'
 import { fullestDisk, type FullestDisk } from './fullestDisk.ts'
 import { HostMonitor } from './hostMonitor.ts'
 import { buildMarkers } from './chartMarkers.ts'
-import { openReader } from './reader.ts'
+import { openReader } from './openReader.ts'
 import { OOM_REPORT_MS, PressureMonitor } from './pressureMonitor.ts'
 
 export interface MetricsDeps {
   /** Connects if needed. */
   readonly engine: (connectionId: string, signal: AbortSignal) => Promise<Engine>
-  /** Waits for the cluster state. @throws AppError if it cannot be read */
+  /**
+   * Waits for the cluster state.
+   * @throws AppError if it cannot be read
+   */
   readonly waitForState: (connectionId: string, signal: AbortSignal) => Promise<ClusterState>
   /** The last known state, even without a leader. Null while disconnected or loading tasks. Never connects. */
   readonly currentState: (connectionId: string) => ClusterState | null
@@ -42,13 +45,13 @@ export interface MetricsDeps {
   readonly setPressures: (connectionId: string, pressures: readonly ResourcePressure[]) => void
 }
 
-/** Prometheus times out after 10 s. */
+/** Must stay below the default Prometheus scrape timeout of 10 s. */
 const READ_TIMEOUT_MS = 6_000
 /** Metrics count as fresh for this many poll intervals. */
 const MAX_AGE_ROUNDS = 2
 /** A sample covers the time since the previous one, up to this limit. A slower poll interval raises the limit. */
 const MAX_SAMPLE_SPAN_MS = 90_000
-/** For a sample without a recent predecessor. */
+/** The time span assigned to the first sample, or to the first sample after a gap. */
 const FIRST_SAMPLE_SPAN_MS = 5_000
 /** The maximum page size of the audit log and the event list. */
 const MAX_ENTRIES = 1000
@@ -57,7 +60,7 @@ export class Metrics {
   readonly #deps: MetricsDeps
   readonly #collectors = new Map<string, ClusterCollector>()
   readonly #demoLoads = new Map<string, Promise<void>>()
-  /** By connection id. Each adds an OOM kill to the cluster's health. */
+  /** Callbacks that add an OOM kill to a cluster's health findings, by connection id. */
   readonly #oomHandlers = new Map<string, (serviceId: string, at: number) => void>()
   readonly #fullest = new Map<string, FullestDisk>()
   readonly #viewedAt = new Map<string, number>()
@@ -111,7 +114,10 @@ export class Metrics {
     return this.#fullest.get(connectionId) ?? null
   }
 
-  /** The kernel killed a task at its memory limit. @param at milliseconds */
+  /**
+   * Records that the kernel killed a task at its memory limit.
+   * @param at epoch milliseconds
+   */
   recordOomKill(connectionId: string, serviceId: string, at: number): void {
     this.#getCollector(connectionId)
     this.#oomHandlers.get(connectionId)?.(serviceId, at)
@@ -163,14 +169,14 @@ export class Metrics {
     })
     const exits =
       service === null ? { before: 0, list: [] } : activity.exitsSince(connectionId, service.id, since)
-    const named = (lines: typeof byNode.cpu) =>
+    const withHostnames = (lines: typeof byNode.cpu) =>
       lines.map((line) => ({
         ...line,
         name: state.nodes.get(line.name)?.hostname ?? line.name.slice(0, 12),
       }))
     return {
       ...chart,
-      byNode: { cpu: named(byNode.cpu), memory: named(byNode.memory) },
+      byNode: { cpu: withHostnames(byNode.cpu), memory: withHostnames(byNode.memory) },
       bounds,
       marks,
       exits,
@@ -264,7 +270,7 @@ export class Metrics {
         ...hosts.check([...state.nodes.values()], at),
       ])
     }
-    let last = 0
+    let lastSampleAt = 0
     const collector = new ClusterCollector({
       connect: (signal) => state(connectionId, signal),
       clusterState: () => currentState(connectionId),
@@ -273,9 +279,11 @@ export class Metrics {
       onRound: (metrics, state) => {
         const to = Date.parse(metrics.at)
         const from =
-          to - last > Math.max(MAX_SAMPLE_SPAN_MS, 1.5 * metrics.paceMs) ? to - FIRST_SAMPLE_SPAN_MS : last
-        const samples = toSamples(metrics, state, new Date(last).toISOString())
-        last = to
+          to - lastSampleAt > Math.max(MAX_SAMPLE_SPAN_MS, 1.5 * metrics.paceMs)
+            ? to - FIRST_SAMPLE_SPAN_MS
+            : lastSampleAt
+        const samples = toSamples(metrics, state, new Date(lastSampleAt).toISOString())
+        lastSampleAt = to
         history.add({ connectionId, from, to, samples, paceMs: metrics.paceMs })
         latest = { metrics, state }
         publishPressures()
@@ -300,22 +308,22 @@ export class Metrics {
     signal: AbortSignal,
   ): Promise<MetricsHistory['bounds']> {
     const engine = await this.#deps.engine(connectionId, signal)
-    const read = withLimits.safeParse(await inspectService(engine, id, signal))
+    const read = serviceLimitsSchema.safeParse(await inspectService(engine, id, signal))
     if (!read.success)
       throw new AppError('engine.failed', `Docker returned an unexpected response for service ${name}.`, {
         cause: read.error,
       })
     const limits = read.data.Spec.TaskTemplate?.Resources?.Limits
     return {
-      cpuLimit: bound(limits?.NanoCPUs, 1e7),
-      cpuReserved: bound(needs.nanoCpus, 1e7),
-      memoryLimit: bound(limits?.MemoryBytes),
-      memoryReserved: bound(needs.memoryBytes),
+      cpuLimit: scaleOrNull(limits?.NanoCPUs, 1e7),
+      cpuReserved: scaleOrNull(needs.nanoCpus, 1e7),
+      memoryLimit: scaleOrNull(limits?.MemoryBytes),
+      memoryReserved: scaleOrNull(needs.memoryBytes),
     }
   }
 }
 
-const withLimits = z.object({
+const serviceLimitsSchema = z.object({
   Spec: z.object({
     TaskTemplate: z
       .object({
@@ -334,7 +342,7 @@ const noBounds: MetricsHistory['bounds'] = {
   memoryReserved: null,
 }
 /** Docker uses 0 for "not set". */
-const bound = (amount: number | undefined, unit = 1): number | null => (amount ? amount / unit : null)
+const scaleOrNull = (amount: number | undefined, unit = 1): number | null => (amount ? amount / unit : null)
 
 interface ResolvedSubject {
   readonly subject: Subject

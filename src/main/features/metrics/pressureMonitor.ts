@@ -4,7 +4,7 @@ import type { ResourcePressure } from '../../core/state/health/resourcePressure.
 import type { MetricsSnapshot } from './clusterCollector.ts'
 
 interface Rule {
-  /** In percent. */
+  /** The usage percentage at which the condition starts. */
   readonly raiseAt: number
   /** Lower than `raiseAt`, to prevent flapping. */
   readonly clearBelow: number
@@ -56,38 +56,41 @@ export class PressureMonitor {
       if (amount < rules[kind].clearBelow) return
       worst[kind].set(id, Math.max(amount, worst[kind].get(id) ?? 0))
     }
-    const killed: TaskMetrics[] = []
-    const read = new Set<string>()
+    const tasksWithKills: TaskMetrics[] = []
+    const readNodeIds = new Set<string>()
     for (const task of tasks) {
       const { serviceId, memoryUsed, memoryLimit, throttledPercent } = task
-      read.add(task.nodeId)
-      if ((task.oomKills ?? 0) > 0) killed.push(task)
+      readNodeIds.add(task.nodeId)
+      if ((task.oomKills ?? 0) > 0) tasksWithKills.push(task)
       trackMax('memoryNearLimit', serviceId, percentUsed(memoryUsed, memoryLimit))
       trackMax('throttled', serviceId, throttledPercent ?? 0)
     }
     for (const kind of ['memoryNearLimit', 'throttled'] as const)
       for (const [serviceId, amount] of worst[kind]) check(kind, serviceId, amount)
     for (const key of this.#since.keys()) if (!seen.has(key)) this.#since.delete(key)
-    return [...found, ...this.#killsOf(killed, read, now)]
+    return [...found, ...this.#killsOf(tasksWithKills, readNodeIds, now)]
   }
 
-  /** For a kill of a task's main process, whose counter disappears with the container. @param at milliseconds */
+  /** Records an OOM kill of a task's main process, which polling misses because the container exits. `at` is epoch ms. */
   recordOomKill(serviceId: string, at: number): void {
     this.#killed.push({ serviceId, at, count: 1 })
   }
 
-  /** @param tasks the tasks with OOM kills @param read nodes whose tasks were read */
-  #killsOf(tasks: readonly TaskMetrics[], read: ReadonlySet<string>, now: number): ResourcePressure[] {
+  /**
+   * @param tasks the tasks with OOM kills
+   * @param readNodeIds nodes whose tasks were read
+   */
+  #killsOf(tasks: readonly TaskMetrics[], readNodeIds: ReadonlySet<string>, now: number): ResourcePressure[] {
     const kills = new Map<string, number>()
     for (const { taskId, serviceId, nodeId, oomKills } of tasks) {
       if (oomKills === null) continue
       kills.set(taskId, oomKills)
       const count = oomKills - (this.#kills.get(taskId) ?? 0)
-      // Kills in a node's first reading may have happened long ago.
+      // Ignore kills in a node's first reading, because they may have happened long ago.
       if (count > 0 && this.#known.has(nodeId)) this.#killed.push({ serviceId, at: now, count })
     }
     this.#kills = kills
-    this.#known = read
+    this.#known = readNodeIds
     this.#killed = this.#killed.filter((kill) => now - kill.at < OOM_REPORT_MS)
     return [...Map.groupBy(this.#killed, (kill) => kill.serviceId)].map(([id, kills]) => ({
       kind: 'outOfMemory' as const,

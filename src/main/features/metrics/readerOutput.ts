@@ -1,12 +1,12 @@
 // Parses one response of the reader script. See readerProgram.ts for the format.
 import type { HostCounters, Reading, TimeUsage, TaskCounters } from './counters.ts'
-import type { TaskContainer } from './reader.ts'
+import type { TaskContainer } from './openReader.ts'
 
 /** Returns the key at the start of a container's line. */
 type KeyOf = (container: TaskContainer) => string | number | undefined
 
 export class ReaderOutput {
-  /** In KiB. Null unless requested. */
+  /** Disk space in KiB. Null if this response does not include it. */
   disk: { readonly total: number; readonly free: number } | null = null
   /** Whether the script could locate the containers' cgroups. */
   findsContainers = true

@@ -2,7 +2,7 @@
 import type { Lease } from '../../core/store/lease.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 import type { Log } from '../../core/deps.ts'
-import type { History } from './history/history.ts'
+import type { History } from './history/historyClient.ts'
 import type { Metrics } from './metrics.ts'
 
 export interface BackgroundRecordingDeps {
@@ -15,7 +15,7 @@ export interface BackgroundRecordingDeps {
   readonly log: Log
 }
 
-/** Also the delay before recording starts, so that it does not slow down startup. */
+/** How often the clusters to record are selected. The first selection also waits this long, to keep startup fast. */
 const CHOOSE_INTERVAL_MS = 60_000
 /**
  * Each node needs an open connection, often through a shared jump host. Recently viewed clusters have
@@ -44,7 +44,10 @@ export function recordInBackground(deps: BackgroundRecordingDeps): () => void {
   }
 }
 
-/** Selects the first cluster regardless of size, then as many others as fit. @param sizeOf the node count */
+/**
+ * Selects the first cluster regardless of size, then as many others as fit.
+ * @param sizeOf the node count
+ */
 export function selectClusters(
   connectionIds: readonly string[],
   sizeOf: (id: string) => number,

@@ -2,7 +2,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { readMembership } from '../../core/docker/membership.ts'
+import { readMembership } from '../../core/docker/swarmMembership.ts'
 import { getNode, listNodes } from '../../core/state/read/nodes.ts'
 import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
 import { staleValueError } from '../services/index.ts'
@@ -130,7 +130,7 @@ async function writeRole(
 
 const roleOf = ({ Spec: { Role } }: RawNode): SwarmNode['role'] => (Role === 'manager' ? 'manager' : 'worker')
 
-/** Maps SwarmKit's own refusals to the errors that Swarmdeck's checks use. */
+/** Converts SwarmKit's role change errors to the same codes that Swarmdeck's own checks use. */
 function toRoleError(error: unknown, operation: string): unknown {
   if (!(error instanceof AppError)) return error
   const text = `${error.message} ${JSON.stringify(error.details?.['engine'] ?? '')} ${getDockerMessage(error.cause)}`

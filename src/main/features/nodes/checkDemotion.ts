@@ -1,9 +1,9 @@
-// Before the leader is demoted, checks that the remaining managers know each other. The leader cannot tell,
-// so each manager is queried directly.
+// Before the leader is demoted, checks that the remaining managers can elect a new one. Each manager is queried
+// directly, because the leader cannot detect a manager that has lost its peer list.
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { isLeaderless } from '../../core/state/leaderless.ts'
+import { isLeaderless } from '../../core/state/leaderElection.ts'
 import { getNode, listNodes } from '../../core/state/read/nodes.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { formatList } from '../../core/actions/consequence.ts'

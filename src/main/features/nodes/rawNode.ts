@@ -3,7 +3,7 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import { isManagerTimeout, retryDuringElection } from '../../core/state/leaderless.ts'
+import { isManagerTimeout, retryDuringElection } from '../../core/state/leaderElection.ts'
 import { toSwarmError } from '../../core/docker/swarmError.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { isOutOfSequence } from '../services/index.ts'
@@ -31,7 +31,7 @@ const rawNode = z.looseObject({
 export type RawNode = z.infer<typeof rawNode>
 export type RawNodeSpec = RawNode['Spec']
 
-/** How long to keep retrying while Docker times out, which it does after 20 s per attempt. */
+/** Total time to retry an update when Docker times out (20 s per attempt). */
 const UPDATE_TIMEOUT_MS = 120_000
 const MAX_ATTEMPTS = 6
 

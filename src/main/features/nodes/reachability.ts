@@ -1,7 +1,7 @@
 // Checks whether Docker on a node is directly reachable, for requests that a manager cannot forward.
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import { readMembership } from '../../core/docker/membership.ts'
+import { readMembership } from '../../core/docker/swarmMembership.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
@@ -19,7 +19,7 @@ export const isDifferentNode = ({ code, details }: AppError): boolean =>
   (details?.['nodeId'] !== '' || !statesWithoutNodeId.has(details['state']))
 
 const CONNECT_TIMEOUT_MS = 8000
-/** A down node is usually offline. If it is only isolated from the managers, it responds immediately. */
+/** A short timeout, because a node reported as down is either offline or responds quickly. */
 const DOWN_NODE_TIMEOUT_MS = 4000
 const RETRY_DELAY_MS = 500
 
@@ -50,8 +50,8 @@ export async function checkReachability(
 }
 
 /**
- * A node that the managers report as down may still be running, with only its route to them blocked. It will be
- * forced to leave, so it must first confirm its node id.
+ * Like `checkReachability`, but verifies the ID of a node that is reported as down. Such a node is forced to
+ * leave, so the request must not go to another server at the same address.
  */
 export async function checkReachabilityForLeave(
   tools: Pick<ActionTools, 'nodeHost'>,

@@ -1,7 +1,7 @@
 // Removes a node from the swarm: demotes it, drains it, makes it leave and deletes its entry.
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { readMembership } from '../../core/docker/membership.ts'
+import { readMembership } from '../../core/docker/swarmMembership.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { getNodeReference } from './nodeCommands.ts'
@@ -70,7 +70,7 @@ export async function removeNode(
 const describeStatus = ({ summary, demoted }: NodeOperationStatus): string =>
   demoted === true ? `${summary}; it was demoted to worker` : summary
 
-/** It is not a failure if someone else removes the node first. */
+/** Ends the step as `superseded` instead of failing if someone else has already removed the node. */
 const tolerateRemovedNode = (step: Step, hostname: string, status: NodeOperationStatus): Step => ({
   ...step,
   async *run(tools, signal) {

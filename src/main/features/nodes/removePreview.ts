@@ -6,7 +6,7 @@ import { consequence, pluralize, formatList } from '../../core/actions/consequen
 import type { SliceableWork } from '../../core/jobs/runInSlices.ts'
 import { planDrain, type DrainContext } from './drainPlan.ts'
 import { describeDrain, toPlacementRows } from './drainEffects.ts'
-import type { PreviewBody } from '../../core/actions/define.ts'
+import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import { simulateDemotion } from './quorum.ts'
 import { describeHandover, describeQuorumAfterDemotion } from './quorumEffects.ts'
 import { isDifferentNode, type NodeReachability } from './reachability.ts'
@@ -106,7 +106,7 @@ function describeLeave(
   }
 }
 
-/** Omits identity errors, because a locked node does not report its id and may well be the right one. */
+/** Omits "different server" errors, which may be false because a locked node does not report its ID. */
 const describeConnectionFailure = (reachability: NodeReachability | null): string =>
   reachability?.kind === 'failed' && reachability.error.code !== 'nodeLink.otherMachine'
     ? `${reachability.error.message} `

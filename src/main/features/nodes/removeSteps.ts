@@ -3,9 +3,9 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Availability, SwarmNode } from '../../../shared/model/node.ts'
 import { isInconclusiveAuthFailure } from '../../core/docker/backoff.ts'
 import { isTransientError } from '../../core/actions/follow.ts'
-import { followRole } from '../../core/actions/followRole.ts'
+import { watchRoleChange } from '../../core/actions/watchRoleChange.ts'
 import type { Follower, FollowStatus } from '../../core/actions/follower.ts'
-import { leaveSwarm, readMembership } from '../../core/docker/membership.ts'
+import { leaveSwarm, readMembership } from '../../core/docker/swarmMembership.ts'
 import { getNode } from '../../core/state/read/nodes.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
@@ -28,7 +28,7 @@ export function demoteStep(node: SwarmNode, force: boolean, status: NodeOperatio
       const result = yield* changeRoleWithRetry(tools, node, 'worker', force, signal)
       if (result === null) return { state: 'stopped' }
       status.demoted = true
-      const finalStatus = yield* watch(tools, signal, followRole(id, 'worker', false))
+      const finalStatus = yield* watch(tools, signal, watchRoleChange(id, 'worker', false))
       if (finalStatus === null) return { state: 'stopped' }
       if (finalStatus.state !== 'converged') {
         status.summary = finalStatus.detail
@@ -65,7 +65,7 @@ export function drainStep(
 
 /** A manager takes a few seconds to notice its demotion, and a lost connection may recover. */
 const LEAVE_TIMEOUT_MS = 60_000
-/** For a node that was down from the start, but was directly reachable a moment ago. */
+/** Shorter timeout for a node that the managers report as down but Swarmdeck can still reach. */
 const DOWN_NODE_LEAVE_TIMEOUT_MS = 30_000
 const RETRY_DELAY_MS = 1000
 
@@ -141,7 +141,7 @@ export function leaveStep(
 }
 
 /**
- * Errors on the node's connection are temporary while it restarts or changes role. A rejected login is not
+ * Errors on the node's connection are temporary while it restarts or changes role. Rejected credentials are not
  * retried, because one attempt per second could lock the user out.
  */
 const isRetryable = (error: unknown): boolean =>

@@ -4,7 +4,7 @@ import { availability } from '../../../shared/model/node.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { staleValueError } from '../services/index.ts'
-import { retryDuringElection } from '../../core/state/leaderless.ts'
+import { retryDuringElection } from '../../core/state/leaderElection.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
 import { getNodeCommands } from './nodeCommands.ts'
 import { changeNode, hostnameOf, readNode, type RawNode } from './rawNode.ts'
@@ -131,7 +131,7 @@ export function mergeLabels(node: RawNode, { labels, from }: LabelsAction): Labe
   return merged
 }
 
-/** A label can have the name of an inherited property, such as `constructor`. */
+/** Reads own properties only, because a label may be named `constructor` or similar. */
 const valueOf = (labels: Labels, key: string): string | undefined =>
   Object.hasOwn(labels, key) ? labels[key] : undefined
 

@@ -2,7 +2,7 @@
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readManagerTime } from '../../core/state/read/managerTime.ts'
-import { retryDuringElection } from '../../core/state/leaderless.ts'
+import { retryDuringElection } from '../../core/state/leaderElection.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
 import { waitUntil } from '../../core/jobs/waitUntil.ts'
 
@@ -16,7 +16,10 @@ const MAX_WAIT_MS = 45_000
 const NEW_MANAGER_AGE_MS = 5000
 const POLL_INTERVAL_MS = 500
 
-/** Selects the nodes to wait for. @param now the swarm's clock in epoch milliseconds, or NaN if unknown */
+/**
+ * Selects the nodes to wait for.
+ * @param now the swarm's clock in epoch milliseconds, or NaN if unknown
+ */
 type UnsettledFilter = (nodes: readonly SwarmNode[], now: number) => readonly SwarmNode[]
 
 /**
@@ -105,7 +108,7 @@ async function readUnsettled(
   return unsettled(nodes, now)
 }
 
-/** A node that is being promoted has the role before it has a manager status. */
+/** Also matches a node that is still being promoted, which has the manager role but no manager status yet. */
 const isRecentlyUpdatedManager = (
   { role, manager, updatedAt }: SwarmNode,
   now: number,

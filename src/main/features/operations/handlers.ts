@@ -1,10 +1,10 @@
-// Previews, runs and follows actions. `Operations` enforces read-only connections for all callers.
+// Previews and runs actions, and reports their progress. `Operations` enforces read-only connections for all callers.
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { Operations } from './operations.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import type { ActionRegistry } from './registry.ts'
+import type { ActionRegistry } from './actionRegistry.ts'
 import type { DataGuard } from './dataGuard.ts'
 
 interface ActionHandlersDeps {

@@ -2,18 +2,18 @@
 import { getAffectedResources } from '../../../shared/actions/index.ts'
 import type { ActionTools, GetTools, ReplicaJournal } from '../../core/actions/tools.ts'
 import type { Core } from '../../core/core.ts'
-import type { ActionTable } from '../../core/actions/define.ts'
+import type { ActionTable } from '../../core/actions/defineAction.ts'
 import { lateBinding } from '../../core/lateBinding.ts'
 import { reportInterrupted } from './interruptedOperations.ts'
 import { dataGuard } from './dataGuard.ts'
 import { actionsHandlers } from './handlers.ts'
 import { Operations } from './operations.ts'
-import { releasePins } from './pinRelease.ts'
+import { releasePins } from './releasePins.ts'
 import { pinStore } from '../storage/index.ts'
 import { restoreReplicas } from './restoreReplicas.ts'
 import { createReplicaChangeStore } from './replicaChangeStore.ts'
 import { createOperationJournal, type UnfinishedOperation } from './operationJournal.ts'
-import { createActionRegistry } from './registry.ts'
+import { createActionRegistry } from './actionRegistry.ts'
 
 export type { Operations } from './operations.ts'
 
@@ -72,7 +72,10 @@ export function createOperationsFeature(
     handlers: {
       actions: actionsHandlers({ clusters, operations, audit, actions, guard, tools: previewTools }),
     },
-    /** Runs at shutdown, before streams end. @returns the changes that could not be reverted */
+    /**
+     * Runs at shutdown, before streams end.
+     * @returns the changes that could not be reverted
+     */
     stop: () => {
       stopRestoring()
       stopReporting()

@@ -19,7 +19,7 @@ export class OperationList implements Listed {
   readonly #entries = new Map<string, Entry>()
   readonly #listeners = new Set<(id: string) => void>()
 
-  /** @param onEnd called once, when it finishes @returns a signal that aborts when the operation is detached */
+  /** Calls `onEnd` once when the operation finishes. Returns a signal that aborts if the operation is detached. */
   add(operation: Operation, onEnd: (ended: Operation) => void): AbortSignal {
     const following = new AbortController()
     this.#entries.set(operation.id, { operation, following, onEnd })
@@ -76,14 +76,14 @@ export class OperationList implements Listed {
     if (entry === undefined || entry.operation.state !== 'running') return
     const before = entry.operation
     const ended = state !== 'running'
-    const same =
+    const isUnchanged =
       !ended &&
       (steps === undefined || isDeepStrictEqual(steps, before.steps)) &&
       log.length === 0 &&
       detail === before.detail &&
       progress?.done === before.progress?.done &&
       progress?.total === before.progress?.total
-    if (same) return
+    if (isUnchanged) return
     const at = new Date().toISOString()
     entry.operation = {
       ...before,
@@ -103,7 +103,7 @@ export class OperationList implements Listed {
   }
 
   /**
-   * Stops following. A change that Docker accepted continues in the cluster. A multi-step operation stops after
+   * Stops tracking the operation. A change that Docker accepted continues in the cluster. A multi-step operation stops after
    * its current step and then reports its state. `atOnce` marks it as stopped immediately, for shutdown.
    */
   detach(id: string, { atOnce = false, reason }: { atOnce?: boolean; reason?: unknown } = {}): Operation {

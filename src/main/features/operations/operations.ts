@@ -1,4 +1,4 @@
-// Sends actions to Docker, follows them until they finish, and records them in the audit log.
+// Sends actions to Docker, tracks their progress until they finish, and records them in the audit log.
 import { setTimeout as pause } from 'node:timers/promises'
 import {
   commandLine,
@@ -17,7 +17,7 @@ import type { AuditLog } from '../../core/store/auditLog.ts'
 import type { AcceptedAction, FollowPlan, StepStatus } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import type { FollowStatus } from '../../core/actions/follower.ts'
-import type { ActionRegistry } from './registry.ts'
+import type { ActionRegistry } from './actionRegistry.ts'
 import { createOperation } from './createOperation.ts'
 import { emptiesNode } from './interruptedOperations.ts'
 import type { DataGuard } from './dataGuard.ts'
@@ -53,7 +53,7 @@ interface OperationsDeps {
 const ACCEPT_TIMEOUT_MS = 100_000
 /** The delay allowed between Docker applying a change and responding to the request. */
 const RESPONSE_GRACE_MS = 500
-/** At shutdown, a request that was already sent gets this long, so that its outcome is known. */
+/** How long shutdown waits for Docker to respond to a request that was already sent. */
 const SHUTDOWN_ACCEPT_TIMEOUT_MS = 10_000
 
 /** A multi-step operation whose steps or cleanup are still running. */
@@ -69,7 +69,7 @@ export class Operations {
   readonly #closing = new AbortController()
   readonly #stopAccepting = new AbortController()
   readonly #active = new Map<string, ActiveOperation>()
-  /** What shutdown could not revert. */
+  /** Descriptions of the changes that could not be reverted at shutdown. */
   readonly #leftovers: string[] = []
 
   constructor(deps: OperationsDeps) {
@@ -82,7 +82,7 @@ export class Operations {
   }
 
   /**
-   * Resolves once Docker has accepted the action, and follows it in the background. A rejection is thrown and
+   * Resolves once Docker has accepted the action, and tracks its progress in the background. A rejection is thrown and
    * audited as `refused`. Errors: `connection.readOnly`, `connection.notConnected`, and those of the action.
    */
   async run(connectionId: string, action: Action, caller: Caller): Promise<Operation> {
@@ -97,18 +97,18 @@ export class Operations {
     const { clusters, tools, log, work } = this.#deps
     const { name, readOnly } = clusters.connection(connectionId)
     const record = (
-      about: Action,
+      auditedAction: Action,
       outcome: 'running' | 'refused',
       detail: string,
-      commands: readonly string[] = commandLine(maskForAudit(about)),
+      commands: readonly string[] = commandLine(maskForAudit(auditedAction)),
     ): number => {
-      const description = getActionLabels(about)
+      const description = getActionLabels(auditedAction)
       return this.#deps.audit.add({
         connectionId,
         connectionName: name,
         who: caller.user,
         via: caller.via,
-        what: about.kind,
+        what: auditedAction.kind,
         target: description.target.name,
         text: description.clause,
         command: commands.join('\n') || null,
@@ -118,10 +118,10 @@ export class Operations {
     }
     // Closing a page must not cancel a change that was sent. Only the timeout or shutdown does.
     const signal = AbortSignal.any([this.#stopAccepting.signal, AbortSignal.timeout(ACCEPT_TIMEOUT_MS)])
-    const scaled = new ScaledServices()
+    const scaledServices = new ScaledServices()
     let accepted: AcceptedAction
     try {
-      // A move changes the always-on host, not the cluster.
+      // `alwaysOn.move` is allowed on a read-only connection, because it changes only the always-on host.
       if (readOnly && action.kind !== 'alwaysOn.move')
         throw new AppError('connection.readOnly', `${name} is read-only, so it cannot be changed.`)
       const connecting = AbortSignal.any([signal, work.signal])
@@ -129,10 +129,10 @@ export class Operations {
         clusters.engine(connectionId, connecting),
       )
       work.signal.throwIfAborted()
-      const available = tools({ id: connectionId, name }, caller)
+      const actionTools = tools({ id: connectionId, name }, caller)
       accepted = await this.#deps.guard.run(action, {
         engine,
-        tools: { ...available, replicaJournal: scaled.recording(available.replicaJournal) },
+        tools: { ...actionTools, replicaJournal: scaledServices.recording(actionTools.replicaJournal) },
         signal,
       })
     } catch (error) {
@@ -144,7 +144,7 @@ export class Operations {
     log('info', 'An action was accepted', { what: action.kind, connectionId })
     const operation = createOperation(connectionId, accepted)
     this.#clearInterrupted(operation)
-    const following = this.#list.add(operation, (now) => {
+    const followSignal = this.#list.add(operation, (now) => {
       const { id, state, detail } = now
       // At shutdown, the journal entry stays until the cleanup is verified.
       if (!work.signal.aborted && !this.#closing.signal.aborted)
@@ -166,16 +166,22 @@ export class Operations {
       const { follow: steps } = accepted
       const writeJournal = (): void =>
         void this.#tryWrite(() =>
-          this.#deps.unfinished.note(this.get(operation.id), caller.user, lastingLeftovers(accepted)),
+          this.#deps.unfinished.note(this.get(operation.id), caller.user, getUnrevertableChanges(accepted)),
         )
       writeJournal()
-      this.#active.set(id, { ...accepted, scaled, auditId, clusterName: name, user: caller.user })
+      this.#active.set(id, {
+        ...accepted,
+        scaled: scaledServices,
+        auditId,
+        clusterName: name,
+        user: caller.user,
+      })
       void work.track({ title, clusterName: name }, async () => {
-        await this.#runSteps(id, connectionId, accepted, steps, { signal: following, note: writeJournal })
+        await this.#runSteps(id, connectionId, accepted, steps, { signal: followSignal, note: writeJournal })
         await this.#afterSteps(id, connectionId)
       })
     } else if (accepted.follow.kind !== 'nothing') {
-      void this.#follow(operation.id, connectionId, accepted, accepted.follow, following)
+      void this.#follow(operation.id, connectionId, accepted, accepted.follow, followSignal)
     }
     return this.get(operation.id)
   }
@@ -193,12 +199,15 @@ export class Operations {
     return this.#list
       .all()
       .some(
-        ({ state, connectionId: on, target }) =>
-          state === 'running' && on === connectionId && target.kind === 'service' && target.name === service,
+        ({ state, connectionId: operationConnectionId, target }) =>
+          state === 'running' &&
+          operationConnectionId === connectionId &&
+          target.kind === 'service' &&
+          target.name === service,
       )
   }
 
-  /** Stops following. A change that Docker accepted continues in the cluster. */
+  /** Stops tracking the operation. Changes that Docker has already accepted continue in the cluster. */
   detach(id: string): Operation {
     return this.#list.detach(id)
   }
@@ -223,7 +232,7 @@ export class Operations {
     this.#list.add(ended, () => {})
   }
 
-  /** All operations, then each as it changes. */
+  /** Streams the full list of operations, followed by each change. */
   watch(signal: AbortSignal): CoalescedSource<OperationChange> {
     return operationChanges(this.#list, signal)
   }
@@ -264,7 +273,7 @@ export class Operations {
     const detail = describeOutcome(operation, reverted === null ? leftovers : [reverted, ...leftovers])
     audit.settle(active.auditId, state === 'running' ? 'stopped' : state, detail)
     if (leftovers.length > 0) return
-    // Undo does not survive a restart, so the next start offers it for a node that is still drained or demoted.
+    // Keep the journal entry, so that the next start can offer to undo a drain or demotion.
     if (state === 'stopped' && emptiesNode(operation))
       this.#tryWrite(() => unfinished.note(operation, active.user))
     else this.#tryWrite(() => unfinished.forget(id))
@@ -288,9 +297,9 @@ export class Operations {
         const next = status.state === 'superseded' ? await this.#findSuperseding(id) : null
         const detail =
           next === null ? status.detail : `Superseded by a later change in Swarmdeck: ${next.title}`
-        const seen = next === null ? status : { ...status, detail, log: [detail] }
-        if (seen.state === 'converged') await this.#verify(connectionId, accepted, signal)
-        this.#update(id, connectionId, seen)
+        const reportedStatus = next === null ? status : { ...status, detail, log: [detail] }
+        if (reportedStatus.state === 'converged') await this.#verify(connectionId, accepted, signal)
+        this.#update(id, connectionId, reportedStatus)
       }
       this.#refresh(connectionId, accepted)
     } catch (error) {
@@ -325,13 +334,16 @@ export class Operations {
       state: () => clusters.get(connectionId).feed.state,
     }
     try {
-      let at = ''
+      let journaledState = ''
       for await (const status of run(clusterAccess, signal)) {
         if (status.state === 'converged') await this.#verify(connectionId, accepted, signal)
         this.#update(id, connectionId, status)
-        const now = [...status.steps.map((step) => step.state), ...(lastingLeftovers(accepted) ?? [])].join()
-        if (now !== at && status.state === 'running' && !signal.aborted) writeJournal()
-        at = now
+        const now = [
+          ...status.steps.map((step) => step.state),
+          ...(getUnrevertableChanges(accepted) ?? []),
+        ].join()
+        if (now !== journaledState && status.state === 'running' && !signal.aborted) writeJournal()
+        journaledState = now
       }
       const { state, progress } = this.#list.get(id)
       if (state === 'running') {
@@ -398,9 +410,9 @@ export class Operations {
     const { connectionId, target } = this.#list.get(id)
     const all = this.#list.all()
     const later = all.slice(all.findIndex((each) => each.id === id) + 1)
-    const isSame = ({ target: other }: Operation): boolean =>
+    const hasSameTarget = ({ target: other }: Operation): boolean =>
       other.id === target.id || (other.kind === 'stack' && target.name.startsWith(`${other.name}_`))
-    return later.find((each) => each.connectionId === connectionId && isSame(each)) ?? null
+    return later.find((each) => each.connectionId === connectionId && hasSameTarget(each)) ?? null
   }
 
   /** A new action on the same target replaces any interrupted operation on it. */
@@ -450,7 +462,7 @@ export class Operations {
     }
   }
 
-  /** A failed write must not stop Swarmdeck from following a change that Docker has accepted. */
+  /** A failed database write must not stop Swarmdeck from tracking a change that Docker has accepted. */
   #tryWrite<T>(write: () => T): T | null {
     try {
       return write()
@@ -461,7 +473,7 @@ export class Operations {
   }
 }
 
-/** The next start reverts the leftovers of other actions, but not those of a restore. */
-function lastingLeftovers({ action, leftovers }: AcceptedAction): readonly string[] | undefined {
+/** Returns the changes that the next start cannot revert automatically. Only backup restores have any. */
+function getUnrevertableChanges({ action, leftovers }: AcceptedAction): readonly string[] | undefined {
   return action.kind === 'backup.restore' ? leftovers?.() : undefined
 }

@@ -13,14 +13,14 @@ import type { ReplicaChange } from './replicaChangeStore.ts'
 
 const POLL_INTERVAL_MS = 500
 
-/** Services that one operation scaled for its own duration. */
+/** Tracks the services that an operation has scaled temporarily. */
 export class ScaledServices {
-  /** Not scaled back yet. */
+  /** Services whose original replica count has not been restored yet. */
   readonly pending = new Map<string, ReplicaChange>()
-  /** Stopped and scaled back, but not yet seen with a task. */
+  /** Stopped services that were scaled up again, but have not started a task yet. */
   readonly restarted = new Map<string, ReplicaChange>()
 
-  /** Records every entry that goes into the crash journal. */
+  /** Wraps the crash journal, so that every journal entry is also tracked here. */
   recording(journal: ReplicaJournal): ReplicaJournal {
     return {
       pins: journal.pins,
@@ -90,7 +90,7 @@ async function hasStarted(engine: Engine, serviceId: string, signal: AbortSignal
 
 /** One sentence for each temporary change that is still in place, with the command that fixes it. */
 export function describeLeftovers({ scaled, leftovers }: Cleanup, operation: Operation): string[] {
-  const known = [
+  const descriptions = [
     ...[...scaled.pending.values()].map(
       ({ name, from, to }) =>
         `${name} may still be scaled to ${to}; to fix it, run: ${docker('service', 'scale', `${name}=${from}`)}`,
@@ -101,7 +101,7 @@ export function describeLeftovers({ scaled, leftovers }: Cleanup, operation: Ope
     ),
     ...(leftovers?.() ?? []),
   ]
-  if (known.length > 0 || operation.state !== 'running') return known
+  if (descriptions.length > 0 || operation.state !== 'running') return descriptions
   const step = operation.steps.find(({ state }) => state === 'running')
   const { kind } = operation.target
   const check = kind === 'node' || kind === 'cluster' ? docker('node', 'ls') : docker('service', 'ls')

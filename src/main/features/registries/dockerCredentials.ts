@@ -32,13 +32,13 @@ export interface DockerCredentialEntry {
   readonly source: 'dockerConfig' | 'helper'
   /** The helper's name, the path of config.json, or the environment variable. */
   readonly from: string
-  /** Why the helper failed, as a clause. Null if it did not fail. */
+  /** The credential helper's error message, or null. */
   readonly trouble: string | null
 }
 
 export interface CredentialLookup {
   readonly login: RegistryAuthConfig | null
-  /** Why the helper failed, as a clause. Null if it did not fail. */
+  /** The credential helper's error message, or null. */
   readonly trouble: string | null
 }
 
@@ -55,7 +55,7 @@ export const toAuthAddress = (server: string): string => (server === 'docker.io'
 
 export function createDockerCredentials(deps: HelperDeps): DockerCredentials {
   const path = join(deps.env['DOCKER_CONFIG'] ?? join(deps.homeDir, '.docker'), 'config.json')
-  // Contains a config.json. The CLI reads only its `auths`, which take precedence over the file's.
+  // This variable holds config.json content. Its `auths` take precedence over the file, as in the Docker CLI.
   const variable = 'DOCKER_AUTH_CONFIG'
   const envConfig = parseConfig(deps.env[variable] ?? '')
   return {
@@ -70,7 +70,7 @@ export function createDockerCredentials(deps: HelperDeps): DockerCredentials {
     list: async () => {
       const config = (await readConfig(path)) ?? {}
       const { credHelpers, credsStore } = config
-      const [single, all] = await Promise.all([
+      const [perRegistryEntries, all] = await Promise.all([
         Promise.all(
           Object.entries(credHelpers ?? {}).map(([key, helper]) =>
             listRegistryHelperEntry(key, helper, deps),
@@ -80,7 +80,7 @@ export function createDockerCredentials(deps: HelperDeps): DockerCredentials {
       ])
       const found = new Map<string, DockerCredentialEntry>()
       const fromEnv = envConfig === null ? [] : listFileEntries(envConfig, variable)
-      for (const each of [...fromEnv, ...single.flat(), ...all])
+      for (const each of [...fromEnv, ...perRegistryEntries.flat(), ...all])
         if (!found.has(each.server)) found.set(each.server, each)
       return [...found.values()].sort((a, b) => a.server.localeCompare(b.server, 'en'))
     },
@@ -178,7 +178,7 @@ interface HelperDeps extends Pick<AppDeps, 'homeDir' | 'env'> {
   readonly timeoutMs?: number
 }
 
-/** `value` is null if nothing was found. If the helper failed, `trouble` gives the reason as a clause. */
+/** `value` is null if nothing was found. If the helper failed, `trouble` is the error message. */
 interface HelperResult<T> {
   readonly value: T | null
   readonly trouble: string | null

@@ -1,5 +1,5 @@
-// Runs a command in one running task of a service, or in all of them. The command line and the output can hold secrets:
-// only `result` of a step carries output, and no title, detail, log line or error quotes either.
+// Runs a command in one or all running tasks of a service. The command and its output may contain secrets, so
+// they never appear in titles, logs or errors. Output is returned only in a step's `result`.
 import { stripVTControlCharacters } from 'node:util'
 import { dockerExecLine, HIDDEN_COMMAND, type ExecAction } from '../../../shared/actions/exec.ts'
 import { AppError, assertNever } from '../../../shared/errors.ts'
@@ -8,7 +8,7 @@ import { pause } from '../../../shared/util/pause.ts'
 import type { AcceptedAction, StepStatus } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
-import { defineAction, type PreviewBody } from '../../core/actions/define.ts'
+import { defineAction, type PreviewBody } from '../../core/actions/defineAction.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import { runCommand, type CommandEnd } from '../terminals/index.ts'
 import { loadServiceContext, type ServiceContext } from './serviceContext.ts'
@@ -48,7 +48,7 @@ const dockerCommands = (action: ExecAction, targets: readonly Target[]): string[
     : []),
 ]
 
-/** Works without a running task, too, so that a rule can be created for a stopped service. */
+/** The preview does not require a running task, so an automation rule can be created for a stopped service. */
 function previewExec(context: ServiceContext, action: ExecAction): PreviewBody {
   const { name } = context.service
   const running = runningTargets(context)
@@ -79,7 +79,7 @@ function previewExec(context: ServiceContext, action: ExecAction): PreviewBody {
   }
 }
 
-/** Errors: the first node's, if none of the nodes tried is reachable. */
+/** Returns the first task whose node is reachable. If there is none, throws the first connection error. */
 async function firstReachable(
   targets: readonly Target[],
   tools: NodeAccess,
@@ -90,9 +90,9 @@ async function firstReachable(
     on.slice(0, 1),
   )
   for (const target of onePerNode.slice(0, MAX_NODES_TRIED)) {
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(CONNECT_TIMEOUT_MS)])
+    const deadline = AbortSignal.any([signal, AbortSignal.timeout(CONNECT_TIMEOUT_MS)])
     try {
-      await (await tools.nodeHost(target.nodeId, limit)).engine(limit)
+      await (await tools.nodeHost(target.nodeId, deadline)).engine(deadline)
       return target
     } catch (error) {
       signal.throwIfAborted()
@@ -127,7 +127,7 @@ class OutputTail {
     const text = stripVTControlCharacters(this.#bytes.toString('utf8'))
       .replace(/\r+\n?/g, '\n')
       .replace(/[^\P{Cc}\n\t]/gu, '')
-    // The cut may have split a character.
+    // Drop a partial UTF-8 character left by truncation.
     return { output: this.#truncated ? text.replace(/^\uFFFD+/, '') : text, truncated: this.#truncated }
   }
 }
@@ -188,7 +188,7 @@ function failureOf(end: CommandEnd, target: Target, action: ExecAction, output: 
 
 const withoutPeriod = (sentence: string): string => sentence.replace(/\.$/, '')
 
-/** @param mayBeRunning holds the targets in which the command is not known to have ended */
+/** @param mayBeRunning updated with the tasks in which the command may still be running */
 async function* runInTargets(
   action: ExecAction,
   targets: readonly Target[],
@@ -225,7 +225,7 @@ async function* runInTargets(
     const running = runCommand(
       {
         ...action,
-        getHost: (limit) => tools.nodeHost(target.nodeId, limit),
+        getHost: (deadline) => tools.nodeHost(target.nodeId, deadline),
         container: target.container,
         timeoutMs: action.timeoutSeconds * 1000,
         onOutput: (bytes) => tail.add(bytes),
@@ -254,7 +254,7 @@ async function* runInTargets(
     const state = failure === null ? 'done' : failure.code === 'cancelled' ? 'skipped' : 'failed'
     update(state, hasExited ? `Exit code ${exitCode}` : line, exitCode)
     if (failure !== null) failures.push(failure)
-    // The operation logs its final line itself.
+    // For a single task, skip the log line, because the operation's final message repeats it.
     yield report(line, targets.length > 1 ? [line] : [])
   }
   const failed = failures.filter(({ code }) => code !== 'cancelled')
@@ -264,7 +264,7 @@ async function* runInTargets(
     yield { ...report(detail, [detail]), state: 'converged' }
     return
   }
-  // The tray would show "0 of 2 failed".
+  // Clear the progress count, which the operations tray would misleadingly show as "0 of 2 failed".
   yield { ...report('Finishing'), progress: null }
   if (failure === undefined) throw new AppError('cancelled', 'Canceled before the command ran in every task.')
   if (targets.length === 1 || failed.length === 0) throw failure
@@ -288,16 +288,16 @@ async function startExec(
     })
   const targets = action.tasks === 'all' ? running : [await firstReachable(running, tools, signal)]
   const mayBeRunning = new Set<Target>()
-  const named = { ...action, service: name }
+  const resolvedAction = { ...action, service: name }
   return {
     target: { kind: 'service', id, name },
     follow: {
       kind: 'steps',
-      run: (_, until) => runInTargets(named, targets, { tools, mayBeRunning }, until),
+      run: (_, until) => runInTargets(resolvedAction, targets, { tools, mayBeRunning }, until),
     },
     warnings: [],
     undo: null,
-    action: named,
+    action: resolvedAction,
     commands: dockerCommands({ ...action, command: HIDDEN_COMMAND }, targets),
     leftovers: () =>
       [...mayBeRunning].map(

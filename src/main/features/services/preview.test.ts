@@ -6,15 +6,15 @@ import { rawSpec } from '../../core/state/read/rawService.ts'
 import { byId, nodeOf as node, serviceOf, taskOf as task } from '../../../testing/services/swarmFixtures.ts'
 import { availabilityPreview, type NodeContext } from '../nodes/availabilityPreview.ts'
 import { eligibleNodes, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
-import { createPreview } from './create.ts'
+import { createPreview } from './createService.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { editPreview } from './edit.ts'
+import { editPreview } from './editService.ts'
 import { labelsPreview } from '../nodes/labelsPreview.ts'
-import { removePreview } from './remove.ts'
+import { removePreview } from './removeService.ts'
 import { scalePreview } from './scale.ts'
-import { withFileChange } from '../stacks/stackFile.ts'
+import { withFileChange } from '../stacks/syncStackFile.ts'
 import type { ServiceContext } from './serviceContext.ts'
-import { imagePreview } from './image.ts'
+import { imagePreview } from './changeImage.ts'
 import { restartPreview } from './restart.ts'
 import { rollbackPreview } from './rollBack.ts'
 
@@ -164,7 +164,7 @@ test('an update to the same tag does not promise a restart', () => {
   const pinned = spec({ TaskTemplate: { ContainerSpec: { Image: `web:1@sha256:${'a'.repeat(64)}` } } })
   const tones = (preview: ReturnType<typeof imagePreview>) => preview.consequences.map(({ tone }) => tone)
   expect(tones(imagePreview(action, createContext({ spec: pinned })))).not.toContain('busy')
-  // Recording the digest of a service that has none restarts it.
+  // Adding a digest to the image restarts the service.
   expect(tones(imagePreview(action, createContext()))).toContain('busy')
 })
 

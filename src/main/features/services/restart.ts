@@ -11,22 +11,22 @@ import {
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { consequence, pluralize } from '../../core/actions/consequence.ts'
-import { formatTimeout, JOB_TIMEOUT_MS } from '../../core/actions/deadlines.ts'
+import { formatTimeout, JOB_TIMEOUT_MS } from '../../core/actions/timeouts.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { RawService, RawSpec } from '../../core/state/read/rawService.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { changeService } from './changeService.ts'
 import { checkFloatingDatabase } from './databaseVersion.ts'
-import { defineAction, type PreviewBody } from '../../core/actions/define.ts'
+import { defineAction, type PreviewBody } from '../../core/actions/defineAction.ts'
 import { previewServiceAction, type ServiceContext } from './serviceContext.ts'
 import { describeRollingUpdate } from './describeRollingUpdate.ts'
-import { specFacts } from './specFacts.ts'
+import { specFacts } from './specSummary.ts'
 
 export type RestartAction = ActionOf<'service.restart'>
 
 /**
- * Errors if it is unattended: `operation.failed` if no task would start or the service may be a stopped server,
- * `input.invalid` for a database with a floating tag.
+ * If `isUnattended` is set, throws `operation.failed` for a service that is scaled to 0 and not labeled as a job,
+ * and `input.invalid` for a database whose tag does not pin a major version.
  */
 export async function restartService(
   engine: Engine,
@@ -37,7 +37,7 @@ export async function restartService(
   const apply = (raw: RawService): RawSpec => {
     if (isUnattended) {
       const service = normalizeService(raw)
-      refuseWithoutTasks(service)
+      assertHasTasksToRun(service)
       const error = checkFloatingDatabase(raw.Spec, service)
       if (error !== null) throw error
     }
@@ -70,8 +70,7 @@ export function specForRestart(raw: RawService): RawSpec {
     ...spec,
     Labels: { ...service.labels, [RUN_ONCE_LABEL]: 'true' },
     Mode: replicas === null ? mode : { ...mode, Replicated: { Replicas: replicas } },
-    // Docker treats a task that exits early as a failed update. It would skip the other tasks, or roll back and
-    // run again.
+    // Docker treats a task that exits early as a failed update. These settings keep it from pausing or rolling back.
     UpdateConfig: { ...update, Parallelism: 0, FailureAction: 'continue' },
   }
 }
@@ -98,14 +97,14 @@ function runOnceCommand(service: Service): string {
   ])
 }
 
-function refuseWithoutTasks(service: Service): void {
+function assertHasTasksToRun(service: Service): void {
   const { name, mode } = service
   const count =
     mode.kind === 'replicated' ? mode.replicas : mode.kind === 'replicated-job' ? mode.total : null
   if (count !== 0) return
   if (isRunOnce(service)) {
     if (hasJobLabel(service)) return
-    // Without a label, this may be a server that someone stopped on purpose.
+    // Without a job label, this may be a long-running service that someone scaled to 0 on purpose.
     throw new AppError(
       'operation.failed',
       `${name} has 0 replicas and is not labeled as a job, so the rule did not start it.`,
@@ -143,7 +142,7 @@ function runOncePreview({ service }: ServiceContext): PreviewBody {
         : [
             consequence(
               'warn',
-              `If ${name} is a server, scale it up instead.`,
+              `If ${name} is a long-running service, scale it up instead.`,
               `A rule runs it only while it has the label ${RUN_ONCE_LABEL}=true.`,
             ),
           ]),

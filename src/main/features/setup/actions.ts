@@ -1,10 +1,10 @@
 // Adding and removing servers are actions, so they get a preview, an audit entry and progress tracking.
 import { consequence, formatList } from '../../core/actions/consequence.ts'
-import { defineAction } from '../../core/actions/define.ts'
-import type { SetupTools } from './tools.ts'
+import { defineAction } from '../../core/actions/defineAction.ts'
+import type { SetupTools } from './setupTools.ts'
 
 const addMachines = defineAction<'swarm.addMachines', SetupTools>({
-  // The connection's server may not have Docker yet. The run installs it.
+  // The connected server may not have Docker yet, because this action installs it.
   needsEngine: false,
   preview: async ({ setup, without }, { tools }) => {
     const { name, isNew, machines, steps } = tools.setup(setup).preview(without)

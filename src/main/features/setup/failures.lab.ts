@@ -1,4 +1,4 @@
-// Setup on real servers during power loss, network outages, closed ports and a Swarmdeck exit, and undo afterward.
+// Tests setup and undo on real servers, with power loss, network outages, closed ports and Swarmdeck exiting.
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
@@ -79,7 +79,7 @@ describe.skipIf(!canStartLab)('a setup with failures, on the lab', () => {
 
   it.each([
     ['a power loss on the second manager that breaks the quorum', 'node2', 'kill', 'start'],
-    // The outage can fall between the join request and the certificate, which leaves a `neverJoined` node.
+    // The outage can fall between the join request and the certificate, which leaves an orphaned node.
     ['a network outage', 'node3', 'cut', 'heal'],
   ])(
     'stops after %s, names the server, and resumes once it is back',
@@ -114,7 +114,7 @@ describe.skipIf(!canStartLab)('a setup with failures, on the lab', () => {
   }, 900_000)
 
   it('forces a new cluster and continues if the second manager loses its swarm state', async () => {
-    // This would fail on a locked manager, so autolock is enabled only after all nodes have joined.
+    // Recovery would fail on a locked manager, which is why autolock is enabled only after all nodes have joined.
     const id = await labDraft(swarmdeck, lab, nodes, 3, autolock)
     await runUntil(id, 'Join node2')
     // Docker has received the request, so the join continues without Swarmdeck.

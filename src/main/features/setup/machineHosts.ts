@@ -3,7 +3,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Endpoint } from '../../../shared/model/connection.ts'
 import type { EndpointSecrets } from '../../core/store/endpointSecrets.ts'
 import type { Host, OpenHost } from '../../core/hosts/host.ts'
-import type { PromptUser } from '../../core/endpoints/linkDeps.ts'
+import type { PromptUser } from '../../core/endpoints/transportDeps.ts'
 
 export interface MachineRoute {
   readonly endpoint: Endpoint
@@ -29,7 +29,7 @@ export class MachineHosts {
     this.#isBusy = isBusy
   }
 
-  /** Reconnects if the login, secret or address has changed. */
+  /** Reconnects if the account, secret or address has changed. */
   host(machineId: string): Host {
     this.#resetIdleTimer()
     const route = this.#routeTo(machineId)

@@ -2,9 +2,9 @@
 import type { Setup } from '../../../shared/model/setup.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { MachineChecker } from './check/machineChecker.ts'
-import { readExistingSwarm, type ExistingSwarm } from './check/members.ts'
+import { readExistingSwarm, type ExistingSwarm } from './check/existingSwarm.ts'
 import type { CheckContext } from './check/crossChecker.ts'
-import { machinesWithoutSecret } from './choiceSecrets.ts'
+import { machinesWithoutSecret } from './draftSecrets.ts'
 import { MachineHosts } from './machineHosts.ts'
 import type { ReadinessInput } from './readiness.ts'
 import { repairsOf } from './repairs.ts'
@@ -15,7 +15,7 @@ import type { SetupState } from './setupState.ts'
 export class SetupChecks {
   readonly hosts: MachineHosts
   readonly checker: MachineChecker
-  /** IDs of the repairs made since their server was last checked. They are not repeated. */
+  /** IDs of the fixes applied since their server's last check, so that they are not applied twice. */
   readonly repaired = new Set<string>()
   readonly #deps: SetupDeps
   readonly #state: SetupState
@@ -77,7 +77,7 @@ export class SetupChecks {
     return codes.includes('ssh.secretNeeded') || codes.includes('ssh.passphraseNeeded')
   }
 
-  /** If the server belongs to a saved cluster, names that cluster and removes the offer to leave it. */
+  /** If the server is in a saved cluster, adds the cluster's name to the finding and removes the fix that leaves the swarm. */
   #withSwarmNamed(check: Setup['checks'][number]): Setup['checks'][number] {
     const swarmId = check.facts?.swarm.clusterId ?? null
     const found = check.findings.find(({ about, severity }) => about === 'swarm' && severity === 'blocking')
@@ -97,7 +97,7 @@ export class SetupChecks {
     return { ...check, findings: check.findings.map((each) => (each === found ? named : each)) }
   }
 
-  /** Lists servers whose password was never entered or whose login prompted for a secret. */
+  /** Lists servers whose password was never entered or that asked for a password or passphrase. */
   #secretsMissing(): string[] {
     const prompted = this.checker.localChecks.filter(({ machineId }) => this.lacksSecret(machineId))
     const notProvided = machinesWithoutSecret(

@@ -7,7 +7,7 @@ import type { Repair, SetupStep } from '../../../shared/model/setup.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { runSteps, type Step } from '../../core/actions/steps.ts'
 import { owners } from '../../core/store/secrets.ts'
-import { endpointKey } from './choices.ts'
+import { endpointKey } from './validateChoices.ts'
 import { restoreCredentials, deleteFinishedCredentials } from './credentialCleanup.ts'
 import { planSteps } from './plan.ts'
 import { buildAddSteps, buildRemoveSteps } from './run/steps.ts'
@@ -21,7 +21,10 @@ import { type SetupState, withoutMachines } from './setupState.ts'
 
 /** The interface that the add and remove actions use. */
 export interface MachineSetup {
-  /** Throws `setup.notReady`. @param without IDs of servers to skip */
+  /**
+   * Throws `setup.notReady`.
+   * @param without IDs of servers to skip
+   */
   preview(without: readonly string[]): {
     readonly name: string
     readonly isNew: boolean

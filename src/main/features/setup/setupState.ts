@@ -2,14 +2,14 @@
 import { AppError } from '../../../shared/errors.ts'
 import { machineEndpoint, type Setup, type SetupMachine } from '../../../shared/model/setup.ts'
 import { hasInstanceExited } from '../../core/store/processInstance.ts'
-import { secretsOf } from './choiceSecrets.ts'
+import { secretsOf } from './draftSecrets.ts'
 import type { MachineRoute } from './machineHosts.ts'
 import type { SetupDocument } from './setupDocument.ts'
 import type { SetupDeps } from './setupDeps.ts'
 
 export class SetupState {
   readonly id: string
-  /** Only for a run in this process. `stateOf` also covers other processes. */
+  /** True only if this process is running the setup. Use `stateOf` to include other processes. */
   isRunning = false
   isClosed = false
   readonly #deps: SetupDeps

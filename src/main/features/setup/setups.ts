@@ -6,7 +6,7 @@ import { watchChanges } from '../../core/jobs/watchChanges.ts'
 import { createInstanceId } from '../../core/store/processInstance.ts'
 import { owners } from '../../core/store/secrets.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
-import type { ChoicesPatch } from './choices.ts'
+import type { ChoicesPatch } from './validateChoices.ts'
 import { deleteFinishedCredentials } from './credentialCleanup.ts'
 import { emptyDocument, type SetupDocument } from './setupDocument.ts'
 import { findUnusedName, type SetupDeps } from './setupDeps.ts'
@@ -54,7 +54,7 @@ export class Setups {
     return this.session(empty.id).setup
   }
 
-  /** New servers usually have the same login as existing ones, so the connection's login is the default. */
+  /** Uses the connection's SSH account as the default, because new servers usually have the same account. */
   async #withLoginOf({ id, endpoint }: Connection, document: SetupDocument): Promise<SetupDocument> {
     if (endpoint.kind !== 'ssh') return document
     const { user, port, auth, jump } = endpoint

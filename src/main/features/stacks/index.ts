@@ -10,9 +10,9 @@ import type { GitDeps } from '../../core/git/cloneGit.ts'
 import { stacksHandlers } from './handlers.ts'
 import { PendingPlans } from './pendingPlans.ts'
 import { inspectNodes } from './inspectNodes.ts'
-import { stackFileTools } from './stackFile.ts'
+import { stackFileTools } from './syncStackFile.ts'
 import { stackPlanHandlers } from './planHandlers.ts'
-import { isRunning } from './planNewest.ts'
+import { isRunning } from './planLatestCommit.ts'
 import { revisionTable } from './revisionTable.ts'
 import { Catalogs } from './templates/catalogs.ts'
 import { templatesHandlers } from './templates/handlers.ts'
@@ -20,8 +20,8 @@ import { createTemplateLibrary } from './templates/templateLibrary.ts'
 import { createFingerprintStore, createVariableStore, type StackTools } from './stackTools.ts'
 import { lastReadFromGit } from '../../../shared/model/stack.ts'
 import { toStackResources } from '../../../shared/access/stackScope.ts'
-import { bindTools } from '../../core/actions/define.ts'
-import type { StackActionTools } from './tools.ts'
+import { bindTools } from '../../core/actions/defineAction.ts'
+import type { StackActionTools } from './stackActionTools.ts'
 import { stackActions } from './actions.ts'
 
 export type { StackBranchStatus } from './branchChanges.ts'
@@ -32,7 +32,7 @@ export { inspectNodes } from './inspectNodes.ts'
 export { planSource } from './planSource.ts'
 export { removeVolumesStep } from './removeSteps.ts'
 export type { StoredRevision } from './revisionTable.ts'
-export type { StackActionTools } from './tools.ts'
+export type { StackActionTools } from './stackActionTools.ts'
 
 interface StacksFeatureDeps {
   readonly logins: ActionTools['logins']
@@ -73,7 +73,7 @@ export function createStacksFeature(
   const library = createTemplateLibrary(libraryDeps)
   return {
     git,
-    /** Null if the stack was removed, or was deployed meanwhile. */
+    /** Checks the stack's branch for changes. Null if the stack was removed, or redeployed during the check. */
     news: async (
       connectionId: string,
       stack: string,

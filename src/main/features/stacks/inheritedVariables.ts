@@ -17,11 +17,11 @@ export interface SourceWithInheritedVariables {
   readonly lost: LostVariables | null
 }
 
-/** `revision` is null if the revision itself was deleted, so even the names are unknown. */
+/** `revision` is null if the revision itself was deleted, so even the variable names are unknown. */
 export type LostVariables =
   { readonly revision: number; readonly names: readonly string[] } | { readonly revision: null }
 
-/** A value from the renderer takes precedence, even if empty. So does a value that has since changed in `.env`. */
+/** Adds the revision's variables, except those that the renderer sent or that have since changed in `.env`. */
 export function withInheritedVariables(
   source: StackSource,
   { revisions, variables }: RevisionStores,

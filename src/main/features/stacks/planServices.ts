@@ -57,7 +57,7 @@ export function planServices(
       tasks,
       nodes: findEligibleNodes(name, spec, nodes).length,
     }
-    const renews = hasNewerCredentials(existing, image, found, hasLogin)
+    const renewsCredentials = hasNewerCredentials(existing, image, found, hasLogin)
     const resends = !isUnattended || (existing !== null && isFailedJob(existing, state))
     const change = planService(
       name,
@@ -65,7 +65,7 @@ export function planServices(
       existing,
       deployed[name],
       context,
-      renews,
+      renewsCredentials,
       resends,
     )
     const { changes } = change
@@ -89,7 +89,7 @@ export function planServices(
   }
 }
 
-/** A rule runs it again, because the deploy would otherwise succeed without its migration. */
+/** Automatic deploys rerun a failed job, so that they do not succeed with a migration missing. */
 function isFailedJob({ id, status }: LiveService, { services, tasks }: ClusterState): boolean {
   if (status.runs === null || status.running > 0 || services.get(id)?.health === 'complete') return false
   const newest = [...tasks.values()]
@@ -98,7 +98,7 @@ function isFailedJob({ id, status }: LiveService, { services, tasks }: ClusterSt
   return newest?.phase === 'failed'
 }
 
-/** The updates of a plan, for the check that no service is separated from its data. */
+/** Converts a plan's service updates into input for the data loss check. */
 export function specChanges(wanted: readonly DesiredService[], items: readonly PlanItem[]): SpecChange[] {
   const restarting = new Set(items.filter(({ restarts }) => restarts).map(({ name }) => name))
   return wanted.flatMap(({ name, spec, live, changes }) =>
@@ -151,8 +151,8 @@ export interface PlannedService {
 /**
  * Lists the changed fields of a service, and works out whether its tasks restart.
  * @param deployed the field digests of the last deploy
- * @param renewsLogin update the service for its registry credentials, even if nothing else changed
- * @param resends send an unchanged service if that has an effect; see `getRedeployEffect`
+ * @param renewsLogin if true, updates the service's registry credentials, even if nothing else changed
+ * @param resends whether to redeploy an unchanged service, for example to rerun a job; see `getRedeployEffect`
  */
 export function planService(
   name: string,
@@ -201,13 +201,13 @@ export function planService(
   }
   const running = context.tasks.get(live.id) ?? countTasks(before, context)
   const restarts = restartsTasks(before, after)
-  const more = Math.max(0, count - running)
+  const addedTasks = Math.max(0, count - running)
   return {
     item: {
       ...base,
       verb: 'update',
       restarts,
-      tasks: restarts ? Math.max(count, running) : more,
+      tasks: restarts ? Math.max(count, running) : addedTasks,
       note: restarts ? restartNote(after, count) : inPlaceNote(before, after, count, running),
     },
     digests,
@@ -215,7 +215,7 @@ export function planService(
   }
 }
 
-/** SwarmKit does not replace a task that has pulled its image when only the credentials change. */
+/** Changing only the registry credentials does not restart tasks that have already pulled their image. */
 const loginNote = 'Updates only its registry credentials; no tasks restart'
 
 function countTasks(spec: Json, { nodes }: ServicePlanContext): number {
@@ -230,7 +230,7 @@ function restartNote(after: Json, count: number): string {
   const policy = after['UpdateConfig']
   const parallelism = policy === undefined ? 1 : numberOf(getPath(policy, 'Parallelism'))
   const delay = numberOf(getPath(policy, 'Delay'))
-  const first =
+  const orderNote =
     textOf(getPath(policy, 'Order')) === 'start-first'
       ? 'the new one starts first'
       : 'the old one stops first'
@@ -240,16 +240,18 @@ function restartNote(after: Json, count: number): string {
       : parallelism === 0 || parallelism >= count
         ? 'All tasks restart at once'
         : `Tasks restart ${parallelism} at a time`
-  return `${pace}, ${first}${delay > 0 && count > 1 ? `, ${formatDuration(delay)} apart` : ''}`
+  return `${pace}, ${orderNote}${delay > 0 && count > 1 ? `, ${formatDuration(delay)} apart` : ''}`
 }
 
 function inPlaceNote(before: Json, after: Json, count: number, running: number): string {
-  const moved =
+  const hasPlacementChanged =
     stableStringify(getPath(before, 'TaskTemplate', 'Placement') ?? null) !==
     stableStringify(getPath(after, 'TaskTemplate', 'Placement') ?? null)
   if (count > running)
     return `${count - running} more ${count - running === 1 ? 'task starts' : 'tasks start'}; the others keep running`
   if (count < running)
     return `${running - count} ${running - count === 1 ? 'task stops' : 'tasks stop'}; the others keep running`
-  return moved ? 'Tasks move only if their node no longer matches' : 'Updated in place; no tasks restart'
+  return hasPlacementChanged
+    ? 'Tasks move only if their node no longer matches'
+    : 'Updated in place; no tasks restart'
 }

@@ -1,5 +1,5 @@
-// Transfers revisions to another Swarmdeck. Their variables and secret fingerprints are decrypted here and
-// encrypted again there.
+// Exports and imports stack revisions between Swarmdeck instances. Variables and secret fingerprints are
+// decrypted on export and encrypted again on import.
 import { AppError } from '../../../shared/errors.ts'
 import type { TransferredRevision } from '../../../shared/model/alwaysOn.ts'
 import { revisionDocument, type StoredRevision } from './revisionTable.ts'
@@ -19,7 +19,7 @@ export const exportRevision = (
 })
 
 /**
- * Appends the revisions that are newer than their stack's history, and returns how many were added. Existing
+ * Appends the revisions that are newer than their stack's latest revision, and returns how many were added. Existing
  * revisions never change. Errors: `input.invalid`, `store.failed`.
  * @param incoming oldest first
  */

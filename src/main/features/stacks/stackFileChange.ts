@@ -9,7 +9,7 @@ import { passwordVariable } from '../../../shared/storage/shareOptions.ts'
 import { extractPasswords } from '../../../shared/storage/volumeOptions.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { formatList } from '../../core/actions/consequence.ts'
-import type { ActionContext } from '../../core/actions/define.ts'
+import type { ActionContext } from '../../core/actions/defineAction.ts'
 import { YamlFile } from '../../core/compose/adapt/yamlFile.ts'
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
 import {
@@ -35,7 +35,7 @@ import { loadStackRequests } from './compareRevisions.ts'
 import { getRevisionSource } from './planRevision.ts'
 import { addRevision, outcomeOf } from './recordDeploy.ts'
 import type { StoredRevision } from './revisionTable.ts'
-import type { StackActionTools } from './tools.ts'
+import type { StackActionTools } from './stackActionTools.ts'
 
 export interface FileChange {
   readonly path: string
@@ -83,7 +83,7 @@ async function prepareChange(
   if (from === undefined)
     throw fileUnchangedError(`${stack} was not deployed from this Swarmdeck, so its file is not available.`)
   const { number, outcome } = from.revision
-  // A partial deploy is not a safe base for changes, but a failed update of a single service is.
+  // Do not edit the files of a failed deploy. Revisions from single-service updates have no plan and are allowed.
   if (from.document.plan !== null && /^(?:failed|rolledBack|stopped)$/.test(outcome))
     throw fileUnchangedError(`Revision ${number} of ${stack} did not finish deploying.`)
   const source = getRevisionSource(from, tools.stacks)
@@ -94,18 +94,18 @@ async function prepareChange(
   return { ...applyChangeToFile(source, live, [before, after]), from, swarmId, networks }
 }
 
-/** The values of the variables that the change writes into the file in place of a share's password. Errors: `stack.fileUnchanged`. */
+/** Returns the variables that replace share passwords in the edited file. Errors: `stack.fileUnchanged`. */
 function sharePasswords(stack: string, spec: RawSpec, { now, after }: FileChange): Record<string, string> {
   return Object.fromEntries(
     listOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Mounts')).flatMap((mount) => {
       const volume = stringOf(getPath(mount, 'Source'))
       const variable = passwordVariable(stripStackPrefix(stack, volume) ?? volume)
-      const uses = (text: string): number => text.split(`\${${variable}}`).length - 1
-      if (uses(after) === uses(now)) return []
+      const countReferences = (text: string): number => text.split(`\${${variable}}`).length - 1
+      if (countReferences(after) === countReferences(now)) return []
       const [password] = extractPasswords({
         o: stringOf(getPath(mount, 'VolumeOptions', 'DriverConfig', 'Options', 'o')),
       })
-      if (password === undefined || uses(after) > 1)
+      if (password === undefined || countReferences(after) > 1)
         throw fileUnchangedError(`The password of ${volume} cannot be stored as the variable ${variable}.`)
       return [[variable, password.slice(password.indexOf('=') + 1)]]
     }),
@@ -156,16 +156,16 @@ export async function saveChangedFile(
   return { onEnd: (state, detail) => stacks.revisions.settle(added.id, outcomeOf(state), detail) }
 }
 
-/** Pure. Errors: `stack.fileUnchanged`. */
+/** Returns the edited file without saving it. Errors: `stack.fileUnchanged`. */
 export function applyChangeToFile(
   source: StackSource,
   live: LiveStack,
   [before, after]: readonly [RawSpec, RawSpec],
 ): SourceChange {
   const name = stripStackPrefix(live.stack, before.Name) ?? before.Name
-  const known = new Map(readSpecPairs(before, 'env'))
+  const previousEnv = new Map(readSpecPairs(before, 'env'))
   const secret = readSpecPairs(after, 'env').find(
-    ([key, value]) => value !== known.get(key) && mayBeSecret(key, value),
+    ([key, value]) => value !== previousEnv.get(key) && mayBeSecret(key, value),
   )
   if (secret !== undefined)
     throw fileUnchangedError(
@@ -286,7 +286,7 @@ function applyMapDiff(file: YamlFile, own: YAMLMap, previous: YAMLMap, next: YAM
 /** Order matters in these lists, so they are replaced as a whole. */
 const orderedListKeys: ReadonlySet<string> = new Set(['command', 'entrypoint', 'test'])
 
-/** For lists of `KEY=value` strings. */
+/** Applies the difference between `previous` and `next` to a list of `KEY=value` strings. */
 function applyPairDiff(items: unknown[], previous: YAMLMap, next: YAMLMap): void {
   for (const key of new Set([...previous.items, ...next.items].map((pair) => keyOf(pair.key)))) {
     const [before, after] = [valueOf(previous, key), valueOf(next, key)]
@@ -304,7 +304,7 @@ function applyPairDiff(items: unknown[], previous: YAMLMap, next: YAMLMap): void
   }
 }
 
-/** A mount can be written in many ways, but no two have the same path in the container. */
+/** Compares mounts by container path, which is unique regardless of the mount syntax. */
 function isSameTarget(one: unknown, other: unknown): boolean {
   const [first, second] = [one, other].map((mount) =>
     isMap(mount) ? textOf(valueOf(mount, 'target')) : textOf(mount)?.split(':').slice(0, 2).at(-1),
@@ -344,7 +344,7 @@ function assertExactChange(
   const names = new Map(live.networks.map(({ Id, Name }) => [Id, Name]))
   const fieldsOf = (spec: Readonly<Record<string, unknown>>): Fields => {
     const fields = new Map(serviceFields(canonicalizeSpec(spec, names)))
-    // Deploying adds the digest, and keeps the image as it was written in a label.
+    // Ignore the image digest and the image label, which are both added at deploy time.
     const image = fields.get('image')
     if (image) fields.set('image', { ...image, compare: image.compare.replace(/@[^"]*/, '') })
     fields.delete(imageLabel)
@@ -356,8 +356,8 @@ function assertExactChange(
   }
   const [now, updated] = [source, changed].map((each) => {
     try {
-      const asked = loadStackRequests(each, live.stack ?? '')
-      return new Map(asked?.services.map(({ name, spec }) => [name, fieldsOf(spec)]))
+      const requests = loadStackRequests(each, live.stack ?? '')
+      return new Map(requests?.services.map(({ name, spec }) => [name, fieldsOf(spec)]))
     } catch (error) {
       throw error instanceof AppError
         ? fileUnchangedError(`The changed file would be invalid: ${error.message}`)

@@ -1,4 +1,4 @@
-// The checks that a plan must pass before a rule deploys it. A person who reads the plan may still deploy it.
+// Safety checks that block automatic deploys. A user can still review the plan and deploy it manually.
 import { AppError } from '../../../shared/errors.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
 import { runsToCompletion } from '../../../shared/model/service.ts'
@@ -16,8 +16,8 @@ const REVIEW_HINT = 'Review the plan, and deploy it manually if it is correct.'
 const LOOKUP_HINT =
   'For a private registry, save its credentials in Settings ▸ Registries. If only the nodes can get the image, deploy the plan once with “Do not resolve images”; later commits keep that choice.'
 
-/** `stack.blocked`, with the reason in `details.reason`. */
-export const heldBackError = (
+/** Creates a `stack.blocked` error with the reason in `details.reason`. */
+export const deployBlockedError = (
   stack: string,
   reason: HoldReason,
   explanation: string,
@@ -34,10 +34,10 @@ export function checkUnattendedPlan(
   history: readonly [StoredRevision, ...StoredRevision[]],
   state: Pick<ClusterState, 'services' | 'tasks'>,
 ): void {
-  const [last] = history
+  const [lastRevision] = history
   const { plan, services, unsetVariables = [] } = pending
   if (unsetVariables.length > 0)
-    throw heldBackError(
+    throw deployBlockedError(
       plan.stack,
       'variableUnset',
       `no value is set for ${formatList(unsetVariables)}.`,
@@ -46,10 +46,10 @@ export function checkUnattendedPlan(
   for (const service of services) {
     const { name, live, spec, lookupError } = service
     const image = imageOf(spec)
-    // An image that is only on the nodes never had a digest, so the service has nothing to lose.
+    // Ignore a failed lookup for an unchanged image without a digest, which may exist only on the nodes.
     const isLocalImage = live !== null && imageOf(live.spec) === image && !image.includes('@')
     if (lookupError !== undefined && !isLocalImage)
-      // Unlike `stack.blocked`, this code makes the rule try again.
+      // Unlike `stack.blocked`, this error code makes the automation rule retry the deploy.
       throw new AppError(
         'image.unresolved',
         `The newest commit of ${plan.stack} is held back: the image of ${name} could not be looked up (${lookupError.replace(/\.$/, '')}).`,
@@ -58,23 +58,24 @@ export function checkUnattendedPlan(
     const current = state.services.get(live?.id ?? '')
     const item = plan.items.find((each) => each.kind === 'service' && each.name === name)
     const startsTasks = item !== undefined && (item.restarts || item.tasks > 0)
-    const upgrade =
+    const versionError =
       (live === null ? null : checkMajorVersion(rawSpec.parse(live.spec), image)) ??
       (startsTasks && current !== undefined ? checkFloatingDatabase(rawSpec.parse(spec), current) : null)
-    if (upgrade !== null) throw heldBackError(plan.stack, 'majorVersion', upgrade.message, upgrade.hint)
+    if (versionError !== null)
+      throw deployBlockedError(plan.stack, 'majorVersion', versionError.message, versionError.hint)
     const isJobRunning = current !== undefined && runsToCompletion(current) && current.running > 0
-    // A commit that changes the job itself may be the fix for a run that hangs.
-    const isUnrelated = settingsOf(pending.digests[name]) === settingsOf(last.document.digests[name])
+    // Do not wait for a running job if the commit changes that job: it may be the fix for a hanging run.
+    const isUnrelated = settingsOf(pending.digests[name]) === settingsOf(lastRevision.document.digests[name])
     if (service.changes && isJobRunning && isUnrelated)
       throw new AppError(
         'stack.jobRunning',
         `The newest commit of ${plan.stack} is held back until the job ${name} has finished, because deploying would stop it.`,
       )
     if (
-      repeatsRollback(service, pending.digests[name], last, state) ||
+      repeatsRollback(service, pending.digests[name], lastRevision, state) ||
       repeatsEarlierRollback(service, pending.digests[name], history)
     )
-      throw heldBackError(
+      throw deployBlockedError(
         plan.stack,
         'rolledBack',
         `it would repeat an update of ${name} that was rolled back.`,
@@ -83,7 +84,7 @@ export function checkUnattendedPlan(
   }
 }
 
-/** An update counts as a new attempt if the service's files or its image digest have changed since. */
+/** Whether the update repeats one that was just rolled back, with the same settings and image digest. */
 function repeatsRollback(
   { name, live, spec, changes }: DesiredService,
   fields: FieldDigests[string] | undefined,
@@ -101,7 +102,7 @@ function repeatsRollback(
   return isNewImage && [...tasks.values()].some((task) => task.serviceId === live.id && task.image === image)
 }
 
-/** Docker forgets a rollback with the next update, so only the history shows an earlier one. */
+/** Checks the revision history for older rollbacks, because Docker reports only the latest update's status. */
 function repeatsEarlierRollback(
   { name, live, spec, changes }: DesiredService,
   fields: FieldDigests[string] | undefined,
@@ -114,13 +115,13 @@ function repeatsEarlierRollback(
     (each) => ['converged', 'rolledBack'].includes(each.revision.outcome) && matches(each),
   )
   if (history[index]?.revision.outcome !== 'rolledBack') return false
-  // The outcome is the whole stack's. Another service caused it if this one kept its update or had none.
+  // The outcome covers the whole stack. If this service still runs the update, another service was rolled back.
   if (imageOf(spec) === imageOf(live.spec) && history.slice(0, index).every(matches)) return false
   const baseline = history.slice(index).find(({ revision }) => revision.outcome === 'converged')
   return baseline === undefined || !matches(baseline)
 }
 
-/** The fields that can fix a failed update, except for the image. */
+/** Serializes a service's settings for comparison, without the image, replicas, platforms and restart counter. */
 const settingsOf = (fields: FieldDigests[string] = {}): string =>
   stableStringify(
     Object.fromEntries(

@@ -6,15 +6,16 @@ import { isComposeV1, type ComposeCli } from './findCompose.ts'
 import { temporaryConfigLines } from './temporaryCredentials.ts'
 import { mountsFile, keepListFile, type ProjectBundle } from './projectBundle.ts'
 
-/** Sets `$d` to the project's private folder. It must be stable, because relative mounts point into it. */
+/** Sets `$d` to the project's private folder. The path must not change, because relative mounts point into it. */
 export const projectFolderLine = (project: string): string =>
   `d="\${XDG_DATA_HOME:-$HOME/.local/share}/swarmdeck/projects/"${shellQuote(project)}`
 
 /**
- * Unpacks a tar from stdin. Previously sent files that are missing from it are removed, unless the project still
- * needs them. Files changed or created on the host are kept, except for the Compose files and `.env`. A folder
- * that services write to is kept or updated as a whole. Prints the kept paths, the removed paths and, on the
- * last line, the project folder.
+ * Builds a script that unpacks a tar archive from stdin into the project folder:
+ * - Files from earlier uploads are removed if they are no longer sent or needed.
+ * - Files changed or created on the host are kept, except for the Compose files and `.env`.
+ * - A folder that services write to is either updated completely or left untouched.
+ * The script prints the kept paths, the removed paths and finally the project folder.
  */
 export const unpackScript = (project: string, bytes: number, compose: readonly string[]): string =>
   [
@@ -79,7 +80,7 @@ export function describeFileChanges(kept: readonly string[], removed: readonly s
 
 const setupLines = (cli: ComposeCli, project: string): string[] => [cli.preamble, projectFolderLine(project)]
 
-/** @param withCredentials the script then expects a Docker config with registry credentials on stdin */
+/** @param withCredentials if true, the script expects a Docker config with registry credentials on stdin */
 export function upScript(
   cli: ComposeCli,
   name: string,
@@ -96,7 +97,7 @@ export function upScript(
     'cd "$d" || exit 1',
     ...Object.entries(variables).map(([key, value]) => `${key}=${shellQuote(value)}; export ${key}`),
     `printf '%s\\n' ${project.compose.map(shellQuote).join(' ')} > .swarmdeck.compose`,
-    // Without --build, Compose reuses an image even if its source changed. Without a Dockerfile, it must pull.
+    // Pass --build if a Dockerfile exists. Otherwise Compose would reuse an image whose source has changed.
     'set --',
     ...project.dockerfiles.map((path) => `[ ! -e ${shellQuote(`./${path}`)} ] || set -- --build`),
     `${withCredentials ? '' : 'exec '}${cli.command} -p ${shellQuote(name)} ${project.compose.map((path) => `-f ${shellQuote(path)}`).join(' ')} up -d "$@" --remove-orphans 2>&1`,
@@ -123,7 +124,7 @@ export function downScript(
     '  cd "$d"',
     '  while IFS= read -r f; do set -- "$@" -f "$f"; done < .swarmdeck.compose',
     'fi',
-    // Variables from the `up` are not saved, so skip the files if they are invalid without them.
+    // Variables from `compose up` are not saved, so use the Compose files only if they are valid without variables.
     `if [ $# -gt 0 ] && ${cli.command} -p ${shellQuote(name)} "$@" config -q >/dev/null 2>&1; then`,
     `  exec ${cli.command} -p ${shellQuote(name)} "$@" ${args}`,
     'fi',

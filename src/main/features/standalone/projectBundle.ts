@@ -5,7 +5,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { StackSource } from '../../../shared/model/stack.ts'
 import { loadFiles, variablesOf } from '../../core/compose/load/loadFiles.ts'
 import { parseMount } from '../../core/compose/load/mountSpec.ts'
-import { substitute } from '../../core/compose/load/template.ts'
+import { substitute } from '../../core/compose/load/substituteVariables.ts'
 import type { Lookup } from '../../core/compose/load/variables.ts'
 import { contextFromFolder, readDockerfile, findBaseImages } from '../images/index.ts'
 import { memoryFile, type TarEntry } from '../../core/docker/tar.ts'
@@ -27,14 +27,14 @@ export interface ProjectBundle {
   /** Variables that the Compose files use but that have neither a default nor a provided value. */
   readonly unset: readonly string[]
   /**
-   * Paths that the Compose files refer to but that are not in this upload, so the host keeps its copies. It is
-   * `.` if only Compose files are sent, because that says nothing about the other files.
+   * Paths to keep on the host because the Compose files refer to them but this upload omits them.
+   * If only Compose files are uploaded, this is `['.']`, which keeps everything.
    */
   readonly keptPaths: readonly string[]
   readonly profiles: readonly string[]
   /** Images to pull, including the base images of builds in the folder. */
   readonly images: readonly string[]
-  /** Relative to the project folder. They may exist only on the host, or not at all. See `Build` for `.`. */
+  /** Dockerfile paths relative to the project folder, which may not exist. `.` marks an inline or external Dockerfile. */
   readonly dockerfiles: readonly string[]
   readonly files: number
   readonly bytes: number
@@ -69,7 +69,7 @@ export async function createProjectBundle(
     for (const { dockerfile, args } of builds)
       images.push(...findBaseImages(await readDockerfile(context, dockerfile).catch(() => ''), args))
     for (const entry of context.entries) entries.set(entry.path, toUnpackableEntry(entry))
-    // Loading a Compose file includes its small mounts regardless of .dockerignore, so filter them here.
+    // `source.files` includes small bind-mounted files even if .dockerignore excludes them. Remove those here.
     const isIgnored = (path: string): boolean =>
       !entries.has(path) &&
       folders.some((each) => path.startsWith(`${each}/`) && entries.get(each)?.content.kind !== 'link') &&
@@ -113,8 +113,8 @@ export async function createProjectBundle(
 }
 
 /**
- * Finds the paths and images that the Compose files refer to. Needed files are sent despite .dockerignore, which
- * is meant for builds. Writable folders are the exception, because their contents belong to local containers.
+ * Finds the paths and images that the Compose files refer to. Referenced files are uploaded even if .dockerignore
+ * excludes them, except in writable folders, which hold the data of local containers.
  */
 function findReferences(source: StackSource): {
   needed: string[]
@@ -124,9 +124,9 @@ function findReferences(source: StackSource): {
 } {
   const { files, compose } = source
   const { lookup } = variablesOf(source)
-  const first = dirname(compose[0] ?? '')
+  const baseFolder = dirname(compose[0] ?? '')
   const texts = new Map(files.map(({ path, text }) => [normalize(path), text]))
-  const queue = compose.map((path) => ({ path: normalize(path), from: first }))
+  const queue = compose.map((path) => ({ path: normalize(path), from: baseFolder }))
   const needed = new Set<string>()
   const written = new Set<string>()
   const images: string[] = []
@@ -134,14 +134,14 @@ function findReferences(source: StackSource): {
   for (const { path, from } of queue) {
     needed.add(path)
     const text = texts.get(path) ?? ''
-    const referred = findReferencedFiles(text)
-    for (const each of referred.files) needed.add(normalizePath(join(from, each)))
+    const references = findReferencedFiles(text)
+    for (const each of references.files) needed.add(normalizePath(join(from, each)))
     for (const each of mountsOf(text, lookup))
       (each.isWritable ? written : needed).add(normalizePath(join(from, each.source)))
-    const pulled = findImageSources(text, lookup)
-    images.push(...pulled.images)
-    for (const each of pulled.builds) builds.push({ ...each, dockerfile: join(from, each.dockerfile) })
-    for (const each of referred.compose) {
+    const imageSources = findImageSources(text, lookup)
+    images.push(...imageSources.images)
+    for (const each of imageSources.builds) builds.push({ ...each, dockerfile: join(from, each.dockerfile) })
+    for (const each of references.compose) {
       const included = normalizePath(join(from, each))
       // Paths in an included file are relative to that file's folder.
       if (!queue.some((other) => other.path === included))
@@ -165,7 +165,7 @@ function isFile(path: string): boolean {
 
 const normalizePath = (path: string): string => normalize(path).replace(/\/$/, '')
 
-/** The manifest has one path per line, and the owner must be able to read everything that is unpacked. */
+/** Makes the entry readable by its owner. Rejects line breaks, because the manifest has one path per line. */
 function toUnpackableEntry(entry: TarEntry): TarEntry {
   if (entry.path.includes('\n'))
     throw new AppError('input.invalid', `The name of ${JSON.stringify(entry.path)} has a line break in it.`, {
@@ -199,8 +199,8 @@ function mountsOf(text: string, lookup: Lookup): Mount[] {
     substitute(typeof value === 'string' || value === true ? String(value) : '', (name) =>
       name === 'PWD' ? '.' : lookup(name),
     ).text
-  const top = parseComposeRoot(text)
-  const volumes = Object.values(recordOf(top['services'] ?? top)).flatMap((service) =>
+  const root = parseComposeRoot(text)
+  const volumes = Object.values(recordOf(root['services'] ?? root)).flatMap((service) =>
     listOf(recordOf(service)['volumes']),
   )
   return volumes.flatMap((volume) => {
@@ -237,8 +237,8 @@ interface Build {
 function findImageSources(text: string, lookup: Lookup): ImageSources {
   const interpolate = (value: unknown): string =>
     typeof value === 'string' || typeof value === 'number' ? substitute(String(value), lookup).text : ''
-  const top = parseComposeRoot(text)
-  const services = Object.values(recordOf(top['services'] ?? top)).map(recordOf)
+  const root = parseComposeRoot(text)
+  const services = Object.values(recordOf(root['services'] ?? root)).map(recordOf)
   return {
     images: services.map(({ image }) => interpolate(image)).filter((image) => image !== ''),
     builds: services.flatMap(({ build }) => {

@@ -4,10 +4,10 @@ import { AppError } from '../../../shared/errors.ts'
 /** Chosen so that they do not collide with the exit codes of cp or the shell. */
 const exitCodes = { samePlace: 81, taken: 82, ownersLost: 83, differs: 84 } as const
 
-/** `check` only tests that the copy can work. `copy` does not verify, because the source is still being written to. */
+/** `check` is a dry run. `verify` copies and compares checksums. `copy` skips the comparison, for a source that is still in use. */
 export type CopyMode = 'check' | 'copy' | 'verify'
 
-/** Takes the old volume’s folder, the new one’s, a unique file name, and the mode. */
+/** Arguments: the source folder, the target folder, a unique name for the probe file, and the `CopyMode`. */
 const script = [
   'from=$1 to=$2 probe=$3 mode=$4',
   // The same export looks like two file systems if it is mounted by another server name or with other options, and
@@ -35,14 +35,14 @@ const script = [
   '  [ -e "$to/$name" ] || [ -L "$to/$name" ] || continue',
   // An unmatched glob expands to itself.
   '  [ -e "$each" ] || [ -L "$each" ] || continue',
-  // Many file systems have their own lost+found, which is not a conflict if the source's is empty.
+  // Many file systems have their own lost+found, which is not a conflict if that folder is empty in the source.
   '  [ "$name" != lost+found ] || [ -n "$(ls -A "$each")" ] || continue',
   '  echo "taken $name"',
   `  exit ${exitCodes.taken}`,
   'done',
   '[ "$mode" != check ] || exit 0',
   'cd "$from" || exit 1',
-  // Copying "." also copies its owner and mode, which would take a shared folder away from its users.
+  // Copy "." only into an empty target, because that also overwrites the target folder's owner and mode.
   'if [ -z "$(ls -A "$to" | grep -vx lost+found | head -n 1)" ]; then cp -a . "$to/"',
   `else find . -mindepth 1 -maxdepth 1 -exec sh -c 'cp -a "$@" "$0/"' "$to" {} +; fi || exit 1`,
   'sync',
@@ -53,7 +53,10 @@ const script = [
   `find . "(" -type d -o -type l ")" -exec sh -c "$exists" "$to" {} + || exit ${exitCodes.differs}`,
 ].join('\n')
 
-/** Returns the container's `Cmd`. @param probe a unique file name, because others may use the same share */
+/**
+ * Returns the container's `Cmd`.
+ * @param probe a unique file name, because others may use the same share
+ */
 export const copyCommand = (from: string, to: string, probe: string, mode: CopyMode): string[] => [
   'sh',
   '-c',

@@ -6,9 +6,9 @@ import { lowerFirst } from '../../../shared/text/strings.ts'
 import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { pluralize, formatList } from '../../core/actions/consequence.ts'
-import { stallError, TASK_STOP_TIMEOUT_MS } from '../../core/actions/deadlines.ts'
-import type { ActionContext } from '../../core/actions/define.ts'
-import { followService } from '../../core/actions/followService.ts'
+import { stallError, TASK_STOP_TIMEOUT_MS } from '../../core/actions/timeouts.ts'
+import type { ActionContext } from '../../core/actions/defineAction.ts'
+import { watchServiceUpdate } from '../../core/actions/watchServiceUpdate.ts'
 import { runSteps, watch, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
 import { forEachConcurrent as forEachLimited } from '../../core/jobs/forEachConcurrent.ts'
 import { waitUntil } from '../../core/jobs/waitUntil.ts'
@@ -28,7 +28,7 @@ export async function migrateVolume(action: MigrateAction, context: ActionContex
   const { volume, name, stackFile } = action
   const state = await tools.clusterState(context.signal)
   const plan = await planMigration(context.engine, state, action, tools, context.signal)
-  if (action.copy === undefined) throw copyNotChosen(action, plan)
+  if (action.copy === undefined) throw copyNotChosenError(action, plan)
   const moved: string[] = []
   const warnings = new Set<string>()
   const pinned = [...plan.stops, ...plan.holds]
@@ -90,7 +90,7 @@ export async function migrateVolume(action: MigrateAction, context: ActionContex
   }
 }
 
-function copyNotChosen({ volume, name }: MigrateAction, { services }: MigrationPlan): AppError {
+function copyNotChosenError({ volume, name }: MigrateAction, { services }: MigrationPlan): AppError {
   const hint = `Send "copy": true and an "image" to copy the data, or "copy": false to use ${name} without it.`
   const dataRisks = services.map((service): DataRisk => ({
     service: service.name,
@@ -107,14 +107,14 @@ function copyNotChosen({ volume, name }: MigrateAction, { services }: MigrationP
 
 const MAX_PARALLEL_TESTS = 8
 
-/** Finds a wrong path, a refused login or a name conflict while the services still run. */
+/** Tests the new volume before any service is stopped, to catch a wrong path, bad credentials or conflicting files. */
 function testTargetStep(
   { newVolume: request, usage: context, copies, services }: MigrationPlan,
-  { volume, image: chosen = '', createFolder = false }: MigrateAction,
+  { volume, image: requestedImage = '', createFolder = false }: MigrateAction,
   tools: ActionTools,
 ): Step {
   const { logins } = tools
-  const image = chosen === '' ? (services[0]?.image ?? '') : chosen
+  const image = requestedImage === '' ? (services[0]?.image ?? '') : requestedImage
   const inUse = context.instances.filter(
     (each) => copies.includes(each) || each.holders.some(({ running }) => running),
   )
@@ -130,7 +130,7 @@ function testTargetStep(
       const test = async ({ id }: NodeRef) =>
         checkShareTarget(await tools.nodeHost(id, signal), target, signal)
       try {
-        // One node goes first, because it may have to create the folder.
+        // Test one node before the others, because it may have to create the folder.
         const { created } = await test(first)
         await forEachLimited(others, MAX_PARALLEL_TESTS, async (node) => void (await test(node)))
         for (const { node } of copies) {
@@ -140,10 +140,10 @@ function testTargetStep(
         return { state: 'done', detail: created ? 'Created the folder' : 'It can be mounted' }
       } catch (error) {
         if (signal.aborted) return { state: 'stopped' }
-        // The service's own image may have no shell, which says nothing about the share.
+        // Skip the test if it failed for an unrelated reason, such as the service's image having no shell.
         const isInconclusive =
           error instanceof AppError && !['volume.mountFailed', 'timeout'].includes(error.code)
-        if (chosen !== '' || createFolder || !isInconclusive) throw error
+        if (requestedImage !== '' || createFolder || !isInconclusive) throw error
         return { state: 'skipped', detail: `Not tested: ${error.message}` }
       }
     },
@@ -152,7 +152,7 @@ function testTargetStep(
 
 const POLL_INTERVAL_MS = 500
 
-/** A container can still write during its stop grace period, after its service has reached 0 replicas. */
+/** Waits for containers to exit. They can still write during their stop grace period, even at 0 replicas. */
 async function waitForExit(
   { usage: context, stops }: MigrationPlan,
   volume: string,
@@ -176,11 +176,11 @@ async function waitForExit(
   }
 }
 
-/** A service that was moved while stopped has not yet shown that it works with the new volume. */
+/** Verifies that a service starts with the new volume after being stopped for the migration. */
 const checkServiceStep = ({ id, name }: StoppedService): Step => ({
   title: `Check ${name}`,
   async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
-    const result = yield* watch(tools, signal, followService(id, false))
+    const result = yield* watch(tools, signal, watchServiceUpdate(id, false))
     if (result === null) return { state: 'stopped' }
     if (result.state === 'converged') return { state: 'done', detail: result.detail }
     if (result.state === 'superseded') return { state: 'superseded', detail: result.detail }
@@ -236,7 +236,7 @@ function copySteps(
 
   async function removeCreated(): Promise<void> {
     const timeout = AbortSignal.timeout(CLEANUP_TIMEOUT_MS)
-    // A volume that cannot be removed now is reported when its name is used again.
+    // Ignore failures. A leftover volume is reported as a name conflict on the next attempt.
     await Promise.allSettled(
       createdOn.map(async ({ id }) =>
         removeVolume(await (await tools.nodeHost(id, timeout)).engine(timeout), to.name, true, timeout),

@@ -1,7 +1,7 @@
 import type { Consequence } from '../../../shared/model/operation.ts'
 import { commandLine } from '../../../shared/actions/index.ts'
 import { shareAddress } from '../../../shared/storage/shareOptions.ts'
-import type { ActionContext, PreviewBody } from '../../core/actions/define.ts'
+import type { ActionContext, PreviewBody } from '../../core/actions/defineAction.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { planMigration, type MigrateAction, type MigrationPlan } from './migrationPlan.ts'
@@ -112,7 +112,10 @@ export async function previewMigration(action: MigrateAction, context: ActionCon
   ])
 }
 
-/** Adds the effect on each changed service's stack file. @param stale the warning if a file is not updated */
+/**
+ * Adds the effect on each changed service's stack file.
+ * @param stale the warning if a file is not updated
+ */
 export async function withStackFiles(
   body: PreviewBody,
   context: ActionContext,
@@ -187,7 +190,7 @@ function describeCopies(
   ]
 }
 
-/** Copying back is not possible while the old volume exists, because a copy needs a new volume. */
+/** Explains how to undo the migration. Data cannot be copied back, because the copy target must be a new volume. */
 function describeUndo(
   { usage: { instances }, inPlace }: MigrationPlan,
   { volume, name }: MigrateAction,

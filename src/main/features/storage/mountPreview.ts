@@ -3,7 +3,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import { shareAddress, volumeKind } from '../../../shared/storage/shareOptions.ts'
 import { commandLine } from '../../../shared/actions/index.ts'
-import type { ActionContext, PreviewBody } from '../../core/actions/define.ts'
+import type { ActionContext, PreviewBody } from '../../core/actions/defineAction.ts'
 import { consequence, formatList } from '../../core/actions/consequence.ts'
 import {
   describeRollingUpdate,
@@ -120,7 +120,7 @@ export async function previewUnmount(action: UnmountAction, context: ActionConte
     typedName: null,
     note: 'You can undo this by rolling back the service.',
   }
-  // Roll back would not restore the file, so the dialog does not offer to change it.
+  // Hide the option to update the stack file, because rolling back the service would not revert the file.
   const { stackFile: _, ...preview } = await tools.stackFile.preview(
     context,
     action,

@@ -5,7 +5,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools, StackFileResult } from '../../core/actions/tools.ts'
 import { formatList } from '../../core/actions/consequence.ts'
-import { followService } from '../../core/actions/followService.ts'
+import { watchServiceUpdate } from '../../core/actions/watchServiceUpdate.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
 import type { FollowStatus } from '../../core/actions/follower.ts'
 import { retryRequest, watch, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
@@ -20,7 +20,7 @@ export interface VolumeMove {
   readonly to: VolumeSpec
   /** Replaces the service's placement constraints, if the new volume is on another node. */
   readonly constraints?: readonly string[]
-  /** Ids of the nodes that have the new volume, if they may differ from the old volume's. Default: those that meet `constraints`. */
+  /** IDs of the nodes that have the new volume. Defaults to the nodes that satisfy `constraints`. */
   readonly nodeIds?: readonly string[]
 }
 
@@ -41,7 +41,7 @@ export function moveServiceStep(
     title: `Move ${name}`,
     async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
       let kept: StackFileResult = { warnings: [] }
-      // These survive a retry after a lost response.
+      // Declared outside the request so that retries reuse them.
       let saveFile: Awaited<ReturnType<PrepareFileSave>> | undefined
       let originalSpec: RawSpec | undefined
       try {
@@ -61,15 +61,15 @@ export function moveServiceStep(
       }
       let result: FollowStatus | null = null
       try {
-        // A job may take hours, or need a service that is stopped until all services are moved.
-        result = yield* watch(tools, signal, followService(id, false, { skipJob: true }))
+        // Do not wait for jobs. They can take hours, or depend on a service that is still stopped.
+        result = yield* watch(tools, signal, watchServiceUpdate(id, false, { skipJob: true }))
       } finally {
         kept.onEnd?.(
           result?.state ?? 'detached',
           result?.detail ?? 'Swarmdeck stopped watching before it finished',
         )
       }
-      // Even if the update is unfinished, the spec already references the new volume.
+      // Point the backup rules at the new volume, unless the service was rolled back to the old volume.
       const changed =
         result?.state === 'rolledBack'
           ? []
@@ -116,7 +116,7 @@ async function updateRules(
     const engine = await tools.engine(signal)
     const users = (await readServiceMounts(engine, signal)).get(from) ?? []
     if (users.length === 0 || from !== to.name) return users.length > 0
-    // The name is the same, so only a task on another node uses the old volume.
+    // The old and new volumes have the same name, so the old volume is in use only if a task runs on another node.
     const filters = { service: users.map(({ id }) => id), 'desired-state': ['running'] }
     const names = { service: () => undefined, nodeName: () => undefined }
     const tasks = await readTasks(engine, filters, names, signal)
@@ -139,7 +139,7 @@ export function movedSpec(spec: RawSpec, { from, to, constraints }: VolumeMove):
   const isPlain = to.driver === 'local' && Object.keys(to.options).length === 0
   const moved = (container.Mounts ?? []).map((each) => {
     if (each.Type !== 'volume' || each.Source !== from) return each
-    // The same volume on another node is mounted as before.
+    // Keep the mount unchanged if only the node changes.
     if (to.name === from && isPlain && (each.VolumeOptions?.['DriverConfig'] ?? null) === null) return each
     const { DriverConfig: _, Labels: __, ...kept } = each.VolumeOptions ?? {}
     const options = {

@@ -1,9 +1,9 @@
-// All code that temporarily stops a service uses these steps, so that it restarts on the nodes with its data.
+// Steps that temporarily stop a service and restart it on the nodes that have its data.
 import { AppError } from '../../../shared/errors.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
 import { formatList } from '../../core/actions/consequence.ts'
-import { followService } from '../../core/actions/followService.ts'
+import { watchServiceUpdate } from '../../core/actions/watchServiceUpdate.ts'
 import { retryRequest, watch, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readService, replicasOf, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
@@ -28,12 +28,13 @@ export interface StoppedService {
   readonly name: string
   /** The replica count before the stop. */
   readonly replicas: number
-  /** Its data is about to be copied to its nodes' disks, so it is pinned even if it has no local data yet. */
+  /** Pin the service even if it has no local data yet, because data is about to be copied to its nodes. */
   readonly gainsLocalData?: boolean
 }
 
 /**
- * Scales to 0 and pins the service in the same update, so it returns to its data no matter who starts it.
+ * Scales the service to 0 and pins it to the nodes with its data in the same update. The service then returns
+ * to those nodes even if it is started outside Swarmdeck.
  * @param journal lets Swarmdeck restart the service after a crash
  */
 export function stopServiceStep(
@@ -55,7 +56,7 @@ export function stopServiceStep(
       // Write the journal entry first, because the request may take effect even if its response is lost.
       journal.note({ id, name, from: replicas, to: 0 })
       if ((yield* retryRequest(tools, signal, stop)) === null) return { state: 'stopped' }
-      const result = yield* watch(tools, signal, followService(id, false))
+      const result = yield* watch(tools, signal, watchServiceUpdate(id, false))
       if (result === null) return { state: 'stopped' }
       if (result.state === 'converged') return { state: 'done', detail: result.detail }
       throw new AppError('engine.failed', `${name} could not be scaled to 0. ${result.detail}.`)
@@ -63,10 +64,10 @@ export function stopServiceStep(
   }
 }
 
-/** Until the returned function is called, the recovery after a crash does not start these stopped services. */
+/** Prevents crash recovery from restarting these services. Call the returned function to reenable recovery. */
 export function suspendRecovery(stops: readonly StoppedService[], journal: ReplicaJournal): () => void {
   for (const { id, name } of stops) {
-    // Otherwise shutdown would take the removed entry for a service that was started again.
+    // Record 0 replicas first. Otherwise, shutdown would treat the removed entry as a restarted service.
     journal.note({ id, name, from: 0, to: 0 })
     journal.forget(id)
   }
@@ -105,7 +106,7 @@ export function pinServiceStep(
   }
 }
 
-/** @returns no nodes if the service has no local data, and null if there is no running state to return to */
+/** Returns the nodes with the service's local data: empty if it has none, or null if the service is not running. */
 async function findDataNodes(
   engine: Engine,
   { ID: id, Spec: spec }: RawService,
@@ -173,8 +174,9 @@ export function restartServicesStep(stops: readonly StoppedService[], journal: R
 }
 
 /**
- * Waits until a pinned service runs on its nodes, then removes the pin. If it does not start, the pin stays, because it would
- * start with an empty volume without it. Errors: `data.leftBehind` if it runs elsewhere, `operation.failed` if it does not start.
+ * Waits until a pinned service runs on its nodes, then removes the pin. If the service does not start, the pin
+ * stays, so that the service cannot start on another node with an empty volume.
+ * Errors: `data.leftBehind` if the service runs elsewhere, `operation.failed` if it does not start.
  */
 export async function* returnToNode(
   serviceId: string,
@@ -196,7 +198,7 @@ export async function* returnToNode(
     if (checked === null) break
     const status = checked.value
     if (status.state === 'stopped') return
-    if (status.state === 'blocked') throw notStarted(pin, status.reason, tools)
+    if (status.state === 'blocked') throw notStartedError(pin, status.reason, tools)
     if (status.state === 'waiting') {
       reason = status.reason
       startingSince = null
@@ -214,11 +216,11 @@ export async function* returnToNode(
     }
     await pause(POLL_INTERVAL_MS, signal)
   }
-  throw notStarted(pin, reason, tools)
+  throw notStartedError(pin, reason, tools)
 }
 
-function notStarted(pin: Pin, reason: string, tools: StepTools): AppError {
-  const message = `${pin.name} is not running again: ${reason}.`
+function notStartedError(pin: Pin, reason: string, tools: StepTools): AppError {
+  const message = `${pin.name} failed to restart: ${reason}.`
   if (pin.constraints.length === 0)
     return new AppError('operation.failed', message, {
       hint: `Open ${pin.name} to see the state of its tasks.`,

@@ -1,9 +1,11 @@
 // Task data comes from a manager, and container data from the task's node. Downloads and uploads are recorded
 // in the audit log.
+import { z } from 'zod'
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { normalizePath, firstSegmentOf } from '../../../shared/model/containerFile.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
+import { list, parseRecord, text } from '../../core/docker/fieldSchemas.ts'
 import { requestJson } from '../../core/docker/readRequests.ts'
 import { startAuditEntry, type AuditSubject } from '../../core/state/sessionRegistry.ts'
 import { maskSharePasswords } from '../../core/state/maskSharePasswords.ts'
@@ -13,7 +15,6 @@ import { download } from './files/download.ts'
 import { listFolder } from './files/listFolder.ts'
 import type { Uploads } from './files/uploads.ts'
 import { listProcesses } from './processes.ts'
-import { taskAddresses } from './taskAddresses.ts'
 import {
   explainMissingContainer,
   inspectTask,
@@ -36,9 +37,31 @@ interface TaskRef {
 
 const MAX_AUDITED_NAMES = 5
 
+const networkAttachmentsSchema = z.object({
+  NetworksAttachments: list(
+    z.object({
+      Network: z.object({ Spec: z.object({ Name: text }).nullish() }).nullish(),
+      Addresses: list(z.string()),
+    }),
+  ),
+})
+
+/** Returns the task's IP address on each network. `raw` is the response of GET /tasks/{id}. */
+const taskAddresses = (raw: unknown): { network: string; address: string }[] =>
+  parseRecord(networkAttachmentsSchema, raw, 'this task').NetworksAttachments.flatMap(
+    ({ Network, Addresses }) =>
+      Addresses.map((address) => ({
+        network: Network?.Spec?.Name ?? '',
+        address: address.split('/')[0] ?? '',
+      })),
+  )
+
 export function tasksHandlers(deps: TasksDeps): Handlers['tasks'] {
   const { clusters, uploads, work } = deps
-  /** Writes the audit entry and registers the transfer as running work. @returns a function that records the outcome */
+  /**
+   * Writes the audit entry and registers the transfer as running work.
+   * @returns a function that records the outcome
+   */
   const startTransfer = (title: string, entry: AuditSubject, caller: Caller) => {
     const settle = startAuditEntry(deps, entry, caller)
     const finish = work.start({ title, clusterName: clusters.connection(entry.connectionId).name })
@@ -62,27 +85,27 @@ export function tasksHandlers(deps: TasksDeps): Handlers['tasks'] {
   const read = async ({ connectionId, task }: TaskRef, signal: AbortSignal): Promise<unknown> =>
     inspectTask(await clusters.engine(connectionId, signal), task, signal)
   return {
-    inspect: async ({ of, ...asked }, { signal }) =>
+    inspect: async ({ of, ...taskRef }, { signal }) =>
       maskSharePasswords(
         of === 'task'
-          ? await read(asked, signal)
-          : await withContainer(asked, signal, ({ engine, id, name }) =>
+          ? await read(taskRef, signal)
+          : await withContainer(taskRef, signal, ({ engine, id, name }) =>
               requestJson(engine, { path: `/containers/${id}/json`, about: `container of ${name}` }, signal),
             ),
       ),
-    addresses: async (asked, { signal }) => taskAddresses(await read(asked, signal)),
-    processes: (asked, { signal }) =>
-      withContainer(asked, signal, (container) => listProcesses(container, signal)),
-    files: ({ path, ...asked }, { signal }) =>
-      withContainer(asked, signal, async (container) => {
+    addresses: async (taskRef, { signal }) => taskAddresses(await read(taskRef, signal)),
+    processes: (taskRef, { signal }) =>
+      withContainer(taskRef, signal, (container) => listProcesses(container, signal)),
+    files: ({ path, ...taskRef }, { signal }) =>
+      withContainer(taskRef, signal, async (container) => {
         const { files, missing } = await listFolder(container, normalizePath(path), signal)
         return { path: normalizePath(path), files: [...files], missing }
       }),
-    download: async function* ({ path, ...asked }, { signal, caller }) {
-      const container = await findTaskContainer(deps, asked.connectionId, asked.task, signal)
+    download: async function* ({ path, ...taskRef }, { signal, caller }) {
+      const container = await findTaskContainer(deps, taskRef.connectionId, taskRef.task, signal)
       let end = (_error: AppError | null): void => {}
       let outcome: AppError | null = new AppError('cancelled', 'Cancelled')
-      // A reader that has stopped reading must not hold up shutdown.
+      // End the transfer at shutdown, so that a stalled client cannot delay it.
       const endAtShutdown = (): void => {
         end(shuttingDown())
         end = () => {}
@@ -95,7 +118,7 @@ export function tasksHandlers(deps: TasksDeps): Handlers['tasks'] {
             end = startTransfer(
               `Downloading ${normalizePath(path)} from ${container.name}`,
               {
-                connectionId: asked.connectionId,
+                connectionId: taskRef.connectionId,
                 what: 'task.download',
                 target: container.name,
                 text: `download ${normalizePath(path)}`,
@@ -114,11 +137,11 @@ export function tasksHandlers(deps: TasksDeps): Handlers['tasks'] {
         end(outcome)
       }
     },
-    upload: async ({ folder, files, replace, ...asked }, { signal, caller }) => {
-      const { name, readOnly } = clusters.connection(asked.connectionId)
+    upload: async ({ folder, files, replace, ...taskRef }, { signal, caller }) => {
+      const { name, readOnly } = clusters.connection(taskRef.connectionId)
       if (readOnly)
         throw new AppError('connection.readOnly', `Cannot upload files because ${name} is read-only.`)
-      return withContainer(asked, signal, async (container) => {
+      return withContainer(taskRef, signal, async (container) => {
         let end = (_error: AppError | null): void => {}
         const options = { folder: normalizePath(folder), files, replace }
         const started = await uploads.start(container, options, (error) => end(error), signal)
@@ -126,7 +149,7 @@ export function tasksHandlers(deps: TasksDeps): Handlers['tasks'] {
           const names = [...new Set(files.map((file) => firstSegmentOf(file.name)))]
           const more = names.length > MAX_AUDITED_NAMES ? ` and ${names.length - MAX_AUDITED_NAMES} more` : ''
           const text = `upload ${names.slice(0, MAX_AUDITED_NAMES).join(', ')}${more} to ${options.folder}`
-          const { connectionId } = asked
+          const { connectionId } = taskRef
           const entry = { connectionId, what: 'task.upload', target: container.name, text }
           end = startTransfer(`Uploading files to ${container.name}`, entry, caller)
           if (work.signal.aborted) await uploads.cancel(started.id)

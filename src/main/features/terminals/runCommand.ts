@@ -1,4 +1,4 @@
-// Runs one command in a container, without a terminal. It is started exactly once, and its end is always confirmed with Docker.
+// Runs a command in a container without a TTY. The command is never retried, and its exit is confirmed with Docker.
 import { randomBytes } from 'node:crypto'
 import type { Duplex } from 'node:stream'
 import { z } from 'zod'
@@ -18,7 +18,7 @@ const REQUEST_TIMEOUT_MS = 20_000
 const STOP_TIMEOUT_MS = 25_000
 const POLL_INTERVAL_MS = 100
 const RECONNECT_INTERVAL_MS = 2_000
-/** Docker closes the output a moment before it records the exit code. */
+/** How many times to poll for the exit code, which Docker records shortly after the output closes. */
 const EXIT_CODE_POLLS = 20
 const STOP_ATTEMPTS = 3
 
@@ -32,7 +32,7 @@ export interface CommandOptions extends Pick<ExecAction, 'command' | 'user' | 'w
 
 export type CommandEnd =
   | { readonly kind: 'exited'; readonly exitCode: number }
-  /** The output is incomplete. `exitCode` is null if Docker no longer knows the command. */
+  /** The connection dropped, so the output is incomplete. `exitCode` is null if Docker has no record of the exec. */
   | { readonly kind: 'disconnected'; readonly exitCode: number | null }
   | { readonly kind: 'timedOut' | 'canceled'; readonly isStopped: boolean }
 
@@ -41,15 +41,15 @@ interface StartedCommand extends CommandOptions {
   readonly mark: string
 }
 
-/** The outer shell keeps the marker variable readable even if the command changes its user or environment. */
+/** Adds an outer shell whose environment still identifies the command if the command changes its user or environment. */
 const argumentsOf = (command: ExecAction['command']): readonly string[] =>
   typeof command === 'string' ? ['sh', '-c', 'sh -c "$1"; exit $?', 'sh', command] : command
 
 /** Throws only if the command was not started. Errors: `engine.notFound`, `engine.conflict`, `terminal.tooMany`, `ssh.*`. */
 export async function runCommand(options: CommandOptions, signal: AbortSignal): Promise<CommandEnd> {
   const { getHost, container, command, user, workdir, timeoutMs } = options
-  const preparing = AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)])
-  const engine = await (await getHost(preparing)).engine(preparing)
+  const setupSignal = AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)])
+  const engine = await (await getHost(setupSignal)).engine(setupSignal)
   if (engine.hasCapacity?.() === false)
     throw new AppError('terminal.tooMany', 'The node’s SSH server has reached its session limit.')
   const mark = randomBytes(12).toString('hex')
@@ -62,7 +62,7 @@ export async function runCommand(options: CommandOptions, signal: AbortSignal): 
     ...(workdir !== undefined && { WorkingDir: workdir }),
   }
   const path = `/containers/${encodeURIComponent(container)}/exec`
-  const created = await engineRequest(engine, { method: 'POST', path, body, about: 'container' }, preparing)
+  const created = await engineRequest(engine, { method: 'POST', path, body, about: 'container' }, setupSignal)
   signal.throwIfAborted()
 
   const started = { ...options, mark, execId: z.object({ Id: z.string() }).parse(created).Id }
@@ -91,21 +91,24 @@ async function waitForEnd(
     interrupt.addEventListener('abort', () => resolve(false), { once: true, signal: detach }),
   )
   if (await Promise.race([readOutput(engine, started, detach), interrupted])) {
-    // A lost connection can look like the end of the output. A response on the same connection rules that out.
+    // Confirm the exit over the same connection, because a dropped connection also ends the output.
     const exitCode = await pollExitCode(engine, started.execId).catch(() => null)
     if (exitCode !== null) return { kind: 'exited', exitCode }
   }
   if (!interrupt.aborted) started.onDisconnect()
   while (!interrupt.aborted) {
-    const limit = AbortSignal.any([interrupt, AbortSignal.timeout(REQUEST_TIMEOUT_MS)])
-    const state = await inspect(started, limit).catch(() => null)
+    const requestSignal = AbortSignal.any([interrupt, AbortSignal.timeout(REQUEST_TIMEOUT_MS)])
+    const state = await inspect(started, requestSignal).catch(() => null)
     if (state?.Running === false) return { kind: 'disconnected', exitCode: state.ExitCode }
     await pause(RECONNECT_INTERVAL_MS, interrupt)
   }
   return null
 }
 
-/** Throws if Docker refuses to start the command. @returns whether the output ended without an error */
+/**
+ * Throws if Docker refuses to start the command.
+ * @returns whether the output ended without an error
+ */
 async function readOutput(
   engine: Engine,
   { execId, onOutput }: StartedCommand,
@@ -139,7 +142,7 @@ async function pollExitCode(engine: Engine, execId: string): Promise<number | nu
   return exec.Running ? null : exec.ExitCode
 }
 
-/** Reconnects if necessary. Docker forgets a command together with its container. */
+/** Inspects the exec, reconnecting if needed. If its container was removed, reports the exec as not running. */
 async function inspect({ getHost, execId }: StartedCommand, signal: AbortSignal) {
   const engine = await (await getHost(signal)).engine(signal)
   return inspectExec(engine, execId, signal).catch((error: unknown) => {
@@ -150,7 +153,7 @@ async function inspect({ getHost, execId }: StartedCommand, signal: AbortSignal)
 }
 
 /**
- * Docker has no request that ends an exec, so a script does it: in the container, or as root on the node if that fails.
+ * Docker has no API to stop an exec, so this runs a kill script in the container, or on the node if that fails.
  * @returns whether the command is confirmed to have ended
  */
 async function stopCommand(started: StartedCommand): Promise<boolean> {
@@ -171,7 +174,7 @@ async function stopCommand(started: StartedCommand): Promise<boolean> {
         await shell.runOrThrow(stopCommandScript(mark, { pid, container }), { signal, asRoot: true })
       ).trim()
     }
-    // More than one attempt, because the process may not exist yet right after its start.
+    // Retry, because a command that was just started may not have a process yet.
     for (let attempt = 0; attempt < STOP_ATTEMPTS; attempt += 1) {
       let outcome = await inContainer().catch(() => 'none')
       const state = await inspect(started, signal)

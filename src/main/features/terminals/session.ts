@@ -23,7 +23,7 @@ const CLEANUP_DELAYS_MS = [2_000, 10_000, 30_000, 60_000, 300_000, 900_000, 3_60
 const RESET_SEQUENCE = '\x1b[?1047l\x1b[!p\x1b[?1000l\x1b[?1002l\x1b[?1003l\x1b[?1006l\x1b[?2004l\x1b[0m\r\n'
 
 export interface SessionEvents {
-  /** After each change of `state` or `shell`. */
+  /** Called after each change to `state` or `shell`. */
   changed(): void
   started(shell: ShellInfo): void
   /** Called when the shell exits or fails to start. */
@@ -50,7 +50,7 @@ export class Session {
   #run: Run | null = null
   /** The token that the current shell must return in its handshake. */
   #mark = ''
-  /** If the image has no shell, the requested program is started directly. */
+  /** True if the image has no shell, in which case the requested program is started directly. */
   #hasNoShell = false
   /** Input typed before the shell was ready. */
   #pendingInput = ''
@@ -73,9 +73,9 @@ export class Session {
 
   /** Starts a shell, replacing the current one. Resolves when the new shell exits. */
   async start(backend: TerminalBackend, shell: string): Promise<void> {
-    const before = this.#run
-    if (before !== null) {
-      void this.#end(before)
+    const previousRun = this.#run
+    if (previousRun !== null) {
+      void this.#end(previousRun)
       void this.#screen.write(RESET_SEQUENCE)
     }
     const run: Run = { backend, stop: new AbortController(), pty: null, shell: null, onShell: () => {} }
@@ -166,11 +166,11 @@ export class Session {
     const hasEnded = this.state.state === 'ended' || this.state.state === 'failed'
     // Closing the stream would leave the shell running in its container, so wait for the handshake to learn its PID.
     if (run.shell === null && pty !== null && !hasEnded) {
-      const isKnown = new Promise<void>((resolve) => {
+      const handshakeReceived = new Promise<void>((resolve) => {
         run.onShell = resolve
       })
       await Promise.race([
-        isKnown,
+        handshakeReceived,
         pty.ended.catch(() => null),
         pause(SCRIPT_TIMEOUT_MS, this.#events.lifetime),
       ])

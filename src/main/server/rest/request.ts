@@ -20,7 +20,7 @@ export interface RestRequest {
   readonly signal: AbortSignal
 }
 
-/** Throws `input.invalid` at the first unknown or invalid field. */
+/** Throws an `input.invalid` error that names the first unknown or invalid field. */
 export function parseInput<S extends z.ZodType>(schema: S, input: unknown): z.output<S> {
   rejectUnknownFields(schema, input)
   const parsed = schema.safeParse(input)
@@ -39,8 +39,8 @@ export const connectionQuery = z.object({ connection: z.string().optional() })
 
 /** Returns `?connection=ID`, or the ID of the only saved connection. */
 export async function resolveConnection({ query, client, signal }: RestRequest): Promise<string> {
-  const named = query.get('connection')
-  if (named !== null && named !== '') return named
+  const requestedId = query.get('connection')
+  if (requestedId !== null && requestedId !== '') return requestedId
   const [first, second] = await client.connections.list(undefined, { signal })
   if (first === undefined) throw new AppError('connection.notFound', 'There is no saved connection.')
   if (second !== undefined) {
@@ -72,7 +72,7 @@ export async function readBody(
 export async function readBytes(request: IncomingMessage, maxBytes: number): Promise<Buffer | null> {
   const chunks: Buffer[] = []
   let length = 0
-  // Not destroyed when reading stops early: the socket still carries the response.
+  // Keep the socket open if reading stops early, because the response still has to be sent.
   for await (const chunk of request.iterator({ destroyOnReturn: false })) {
     if (!Buffer.isBuffer(chunk)) continue
     length += chunk.length

@@ -12,8 +12,8 @@ export interface DraftActionFormProps extends Omit<
   'actions' | 'keptAs' | 'ruleActions' | 'settling'
 > {
   /**
-   * Compared by value, and undefined while the fields are invalid. An action that can become a rule must always be
-   * passed, with `isReady`, because its kind determines which triggers are offered.
+   * Compared by value. Pass undefined while the fields are invalid. Exception: if the action can be saved as a
+   * rule, always pass it and set `isReady` instead, because its kind determines which triggers are offered.
    */
   readonly action: ActionInput | undefined
   /** If false, there is no preview and the button is disabled. */
@@ -34,13 +34,13 @@ export function DraftActionForm({
     // oxlint-disable-next-line react/exhaustive-deps
     [serialized],
   )
-  const [settled] = useDebouncedValue(current, TYPING_DELAY_MS)
+  const [debouncedActions] = useDebouncedValue(current, TYPING_DELAY_MS)
   return (
     <ActionForm
       {...props}
-      {...settled}
+      {...debouncedActions}
       isReady={isReady && action !== placeholderAction}
-      settling={settled !== current}
+      settling={debouncedActions !== current}
     />
   )
 }

@@ -3,7 +3,7 @@ import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 
 export interface EarlierImage {
   readonly image: string
-  /** The ISO time at which it was replaced. */
+  /** When the image was replaced, as an ISO timestamp. */
   readonly until: string
 }
 
@@ -18,11 +18,11 @@ export function findEarlierImages(events: readonly SwarmEvent[], current: string
       return type === 'service' && action === 'update' && isChange
     })
     .toReversed()
-  const before = updates[0]?.attributes['image.old'] ?? current
+  const previousImage = updates[0]?.attributes['image.old'] ?? current
   const found = new Map<string, EarlierImage>()
   for (const { at, attributes } of updates) {
     const image = attributes['image.old']
-    if (image === undefined || image === current || image === before || found.has(image)) continue
+    if (image === undefined || image === current || image === previousImage || found.has(image)) continue
     found.set(image, { image, until: at })
   }
   return [...found.values()]

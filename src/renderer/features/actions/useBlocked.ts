@@ -1,4 +1,4 @@
-// Why changes are not possible right now. Disabled controls show this reason, including any required role.
+// Hooks that return why the user cannot make changes, such as a missing role. Disabled controls show the reason.
 import { useQuery } from '@tanstack/react-query'
 import { highestRole, mayAct, formatRequiredRole, type Role } from '../../../shared/access/access.ts'
 import { assertNever } from '../../../shared/errors.ts'
@@ -18,7 +18,7 @@ import {
   type ClusterSnapshot,
 } from '../../api/cluster.ts'
 
-/** `cluster`: an operator whose token is for all stacks. */
+/** `cluster` requires the operator role and a token that is not limited to specific stacks. */
 export type RequiredAccess = Role | 'cluster'
 
 export function getRequiredAccess(actions: readonly ActionInput[]): RequiredAccess {
@@ -26,17 +26,17 @@ export function getRequiredAccess(actions: readonly ActionInput[]): RequiredAcce
   return role === 'operator' && getAffectedResources(actions) === null ? 'cluster' : role
 }
 
-const blocks: Readonly<Record<RequiredAccess, (state: ClusterSnapshot) => string | null>> = {
+const blockedReasonSelectors: Readonly<Record<RequiredAccess, (state: ClusterSnapshot) => string | null>> = {
   viewer: (state) => getBlockedReason(state, 'viewer'),
   operator: (state) => getBlockedReason(state, 'operator'),
   cluster: (state) => getBlockedReason(state, 'cluster'),
   admin: (state) => getBlockedReason(state, 'admin'),
 }
 
-/** Null if changes are possible. @param needed the required role */
-export function useBlocked(needed: RequiredAccess = 'operator'): string | null {
+/** Returns why changes are blocked, or null if they are allowed. */
+export function useBlocked(requiredAccess: RequiredAccess = 'operator'): string | null {
   const transport = useTransportStatus()
-  const reason = useClusterSelect(blocks[needed])
+  const reason = useClusterSelect(blockedReasonSelectors[requiredAccess])
   return transport.state === 'open' ? reason : 'The page has lost its connection to Swarmdeck'
 }
 
@@ -80,20 +80,20 @@ export const useRoleBlock = (): string | null =>
   useClusterSelect(({ connection: { role } }) => (role === 'viewer' ? formatRequiredRole('operator') : null))
 
 /** Checks the role for app-wide changes, such as editing the cluster list. */
-export function useGlobalRoleBlock(needed: Role = 'admin'): string | null {
+export function useGlobalRoleBlock(requiredAccess: Role = 'admin'): string | null {
   const { data } = useQuery(appInfoQuery(useClient()))
-  return data === undefined || mayAct(data.role, needed)
+  return data === undefined || mayAct(data.role, requiredAccess)
     ? null
-    : `${formatRequiredRole(needed)} for all clusters`
+    : `${formatRequiredRole(requiredAccess)} for all clusters`
 }
 
 export function getBlockedReason(
   { connection, link, problem }: Pick<ClusterSnapshot, 'connection' | 'link' | 'problem'>,
-  needed: RequiredAccess = 'operator',
+  requiredAccess: RequiredAccess = 'operator',
 ): string | null {
-  const role = needed === 'cluster' ? 'operator' : needed
+  const role = requiredAccess === 'cluster' ? 'operator' : requiredAccess
   if (connection.role !== undefined && !mayAct(connection.role, role)) return formatRequiredRole(role)
-  if (needed === 'cluster' && connection.stacks !== undefined) return allStacksRequiredMessage
+  if (requiredAccess === 'cluster' && connection.stacks !== undefined) return allStacksRequiredMessage
   if (connection.readOnly) return 'This connection is read-only'
   switch (link.state) {
     case 'connected':

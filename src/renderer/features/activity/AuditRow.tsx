@@ -10,7 +10,7 @@ export interface AuditRowProps {
   readonly entry: AuditEntry
   /** Also shows the cluster name, for lists that span several clusters. */
   readonly withCluster?: boolean
-  /** Highlights the row as the target of a link. */
+  /** Highlights the row if the page URL points to this entry. */
   readonly isCurrent?: boolean
   /** Rendered before the user name. */
   readonly children?: ReactNode
@@ -18,14 +18,14 @@ export interface AuditRowProps {
 
 export function AuditRow({ entry, withCluster = false, isCurrent = false, children }: AuditRowProps) {
   const { status, word } = auditStatus(entry)
-  const isAboutItself = entry.target === entry.connectionName
+  const targetsCluster = entry.target === entry.connectionName
   return (
     <li className={classes.row} aria-current={isCurrent || undefined} tabIndex={isCurrent ? -1 : undefined}>
       <StatusGlyph status={status} size={14} label={word} />
       <span className={classes.time}>
         <RelativeTime at={entry.at} />
       </span>
-      {withCluster && !isAboutItself && entry.connectionName !== '' && (
+      {withCluster && !targetsCluster && entry.connectionName !== '' && (
         <span className={classes.cluster}>{entry.connectionName}</span>
       )}
       <span className={classes.what} title={entry.command ?? undefined}>

@@ -1,4 +1,4 @@
-// Cluster events and Swarmdeck actions by day, newest first. A chart marker can link to one of them.
+// Lists cluster events and Swarmdeck actions by day, newest first. Chart markers can link to an entry.
 import { useEffect, useMemo, useRef, useState, type ReactNode } from 'react'
 import { useClusterSelect, type ClusterSnapshot } from '../../api/cluster.ts'
 import { formatPlural } from '../../ui/format.ts'
@@ -9,7 +9,7 @@ import { groupByDay, type TimelineEntry } from './timeline.ts'
 import { timelineRows, type TimelineRow } from './timelineRows.ts'
 import classes from './Timeline.module.css'
 
-/** One change emits several events, a few seconds apart. */
+/** Entries this close to the time in the URL are highlighted, because one change emits events over several seconds. */
 const MATCH_WINDOW_MS = 20_000
 
 export interface TimelineProps {
@@ -62,13 +62,13 @@ const stackNames = ({ services }: ClusterSnapshot): string =>
     .join(' ')
 
 export function useTimelineRows(moments: readonly TimelineEntry[]): readonly TimelineRow[] {
-  const running = useClusterSelect(stackNames)
+  const currentStacks = useClusterSelect(stackNames)
   return useMemo(() => {
-    const deployed = moments.flatMap((item) =>
+    const deployedStacks = moments.flatMap((item) =>
       item.kind === 'deed' && item.entry.what.startsWith('stack.') ? [item.entry.target] : [],
     )
-    return timelineRows(moments, new Set([...running.split(' '), ...deployed]))
-  }, [moments, running])
+    return timelineRows(moments, new Set([...currentStacks.split(' '), ...deployedStacks]))
+  }, [moments, currentStacks])
 }
 
 export const keyOf = (item: TimelineEntry): string | number =>
@@ -77,7 +77,7 @@ export const keyOf = (item: TimelineEntry): string | number =>
 interface TimelineItemProps {
   readonly row: TimelineRow
   readonly connectionId: string
-  /** Highlights the row as the target of a link. */
+  /** Highlights the row if the page URL points to this entry. */
   readonly isCurrent?: boolean
 }
 
@@ -85,12 +85,12 @@ export function TimelineItem({ row: { head, details }, connectionId, isCurrent =
   const [isOpen, setOpen] = useState(false)
   const renderEntry = (
     item: TimelineEntry,
-    more: { readonly isCurrent?: boolean; readonly children?: ReactNode },
+    rowProps: { readonly isCurrent?: boolean; readonly children?: ReactNode },
   ) =>
     item.kind === 'event' ? (
-      <EventRow key={item.event.id} event={item.event} connectionId={connectionId} {...more} />
+      <EventRow key={item.event.id} event={item.event} connectionId={connectionId} {...rowProps} />
     ) : (
-      <AuditRow key={item.entry.id} entry={item.entry} {...more} />
+      <AuditRow key={item.entry.id} entry={item.entry} {...rowProps} />
     )
   if (details.length === 0) return renderEntry(head, { isCurrent })
   return (

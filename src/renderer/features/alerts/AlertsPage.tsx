@@ -5,7 +5,7 @@ import { useState } from 'react'
 import { isOpenAndUnmuted, type AlertChannel, type AlertRule } from '../../../shared/model/alert.ts'
 import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
 import { errorData } from '../../api/followStream.ts'
-import { useBackgroundOwner } from '../../api/useBackgroundOwner.ts'
+import { useBackgroundJobOwner } from '../../api/useBackgroundJobOwner.ts'
 import { DisabledFieldset } from '../../ui/DisabledFieldset.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
@@ -34,10 +34,10 @@ export function AlertsPage() {
   const now = useNow()
   const connectionId = useConnectionId()
   const names = useNames()
-  const otherProcess = useBackgroundOwner()
+  const otherProcess = useBackgroundJobOwner()
   const rulesBlocked = useGlobalRoleBlock('operator')
   const channelsBlocked = useGlobalRoleBlock()
-  const hasRules = useStacksBlock() === null
+  const canViewRules = useStacksBlock() === null
   const firing = (alerts.value ?? []).filter(({ endedAt }) => endedAt === null)
   const resolved = (alerts.value ?? []).filter(({ endedAt }) => endedAt !== null)
   const [isExpanded, setExpanded] = useState(false)
@@ -75,7 +75,7 @@ export function AlertsPage() {
                 Mute all…
               </MuteMenu>
             )}
-            {hasRules && (
+            {canViewRules && (
               <DisabledReason reason={rulesBlocked}>
                 <Button
                   leftSection={<IconPlus size={14} stroke={1.8} aria-hidden />}
@@ -94,7 +94,7 @@ export function AlertsPage() {
         {alerts.value === null && alerts.error === null && <LoadingRows label="Loading alerts" rows={2} />}
         {alerts.value !== null && firing.length === 0 && (
           <EmptyState title="No active alerts">
-            No alert rule is firing in {hasRules ? 'this cluster' : 'your stacks'}.
+            No alert rule is firing in {canViewRules ? 'this cluster' : 'your stacks'}.
           </EmptyState>
         )}
         {firing.length > 0 && (
@@ -110,7 +110,7 @@ export function AlertsPage() {
           </Button>
         )}
       </Panel>
-      {hasRules && (
+      {canViewRules && (
         <Panel title="Rules" count="for all clusters" flush={alertRules.length > 0}>
           {rules.isPending && <LoadingRows label="Loading rules" rows={6} />}
           {rules.isError && (

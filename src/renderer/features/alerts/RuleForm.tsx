@@ -7,7 +7,7 @@ import { DialogForm } from '../../ui/form/DialogForm.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { validate } from '../../ui/form/validation.ts'
 import { RulePreview } from './RulePreview.tsx'
-import { FINDING_LABELS, selfLabels } from './ruleLabels.ts'
+import { FINDING_LABELS, SELF_MONITORING_LABELS } from './ruleLabels.ts'
 import { useRuleChange } from './useAlerts.ts'
 
 export interface RuleFormProps {
@@ -23,16 +23,16 @@ export interface RuleFormProps {
 
 const kinds = [
   { value: 'finding', label: 'A health problem is detected' },
-  { value: 'cpu', label: 'CPU of a node' },
-  { value: 'memory', label: 'Memory of a node' },
-  { value: 'disk', label: 'Disk of a node' },
-  { value: 'serviceCpu', label: 'CPU of a service' },
-  { value: 'serviceMemory', label: 'Memory of a service' },
+  { value: 'cpu', label: 'Node CPU usage' },
+  { value: 'memory', label: 'Node memory usage' },
+  { value: 'disk', label: 'Node disk usage' },
+  { value: 'serviceCpu', label: 'Service CPU usage' },
+  { value: 'serviceMemory', label: 'Service memory usage' },
   { value: 'deploy', label: 'A deploy failed' },
   { value: 'automation', label: 'An automation rule or a backup failed' },
   { value: 'operation', label: 'Another operation failed' },
   { value: 'away', label: 'The cluster is unreachable' },
-  ...Object.entries(selfLabels).map(([value, label]) => ({ value, label })),
+  ...Object.entries(SELF_MONITORING_LABELS).map(([value, label]) => ({ value, label })),
 ]
 /** Maps each metric choice in the form to the fields of the rule. */
 const METRIC_CHOICES: Readonly<
@@ -56,7 +56,7 @@ function choiceOf(when: AlertRule['when']): string {
 }
 const findingChoices = Object.entries(FINDING_LABELS).map(([value, label]) => ({ value, label }))
 
-/** The standard intervals, plus the rule's current one. */
+/** Returns the standard reminder intervals, plus the rule's current interval. */
 const getReminderOptions = (current: number) =>
   [...new Set([0, 1, 4, 12, 24, current])]
     .sort((a, b) => a - b)
@@ -87,7 +87,7 @@ const toValues = ({ name, when, minutes, only, channels, remindHours }: AlertRul
 function toCondition({ kind, findings, over }: RuleValues) {
   if (kind in METRIC_CHOICES) return { kind: 'figure', ...METRIC_CHOICES[kind], over }
   if (kind === 'finding') return { kind, findings }
-  return kind === 'away' ? { kind } : { kind: kind in selfLabels ? 'self' : 'failed', what: kind }
+  return kind === 'away' ? { kind } : { kind: kind in SELF_MONITORING_LABELS ? 'self' : 'failed', what: kind }
 }
 
 export function RuleForm({ connectionId, rule, channels, names, isNew, onClose }: RuleFormProps) {
@@ -155,7 +155,7 @@ export function RuleForm({ connectionId, rule, channels, names, isNew, onClose }
         />
       )}
       <NumberInput label="For at least" suffix=" min" min={0} max={1440} {...form.field('minutes')} />
-      {kind !== 'away' && !(kind in selfLabels) && (
+      {kind !== 'away' && !(kind in SELF_MONITORING_LABELS) && (
         <TagsInput
           label="Only on"
           description="Names of nodes, services or stacks. Leave empty to include all."

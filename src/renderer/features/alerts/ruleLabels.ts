@@ -3,7 +3,7 @@ import type { AlertRule } from '../../../shared/model/alert.ts'
 
 type Finding = Extract<AlertRule['when'], { kind: 'finding' }>['findings'][number]
 
-/** Only the findings that count as health problems. */
+/** Labels for the health problems that can trigger an alert. */
 export const FINDING_LABELS: Partial<Record<Finding, string>> = {
   quorumLost: 'the quorum is lost',
   quorumTight: 'one more manager failure would lose the quorum',
@@ -42,7 +42,7 @@ const FAILURE_LABELS = {
   operation: 'another operation failed',
 } as const
 
-export const selfLabels = {
+export const SELF_MONITORING_LABELS = {
   host: 'The always-on host is unreachable',
   heartbeat: 'The heartbeat is failing',
   downtime: 'Swarmdeck on a server starts after an outage',
@@ -50,7 +50,7 @@ export const selfLabels = {
 
 function describeCondition(when: AlertRule['when']): string {
   if (when.kind === 'away') return 'the cluster is unreachable'
-  if (when.kind === 'self') return selfLabels[when.what]
+  if (when.kind === 'self') return SELF_MONITORING_LABELS[when.what]
   if (when.kind === 'failed') return FAILURE_LABELS[when.what]
   if (when.kind === 'finding')
     return when.findings.map((finding) => FINDING_LABELS[finding] ?? finding).join(', or ')

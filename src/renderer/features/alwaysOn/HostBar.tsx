@@ -1,4 +1,5 @@
-// If an always-on host is configured, this bar shows which instance the window displays and switches to the other.
+// Shows whether the window is connected to the local Swarmdeck or to the always-on host, with a button to
+// switch. Hidden if no always-on host is configured.
 import { Button } from '@mantine/core'
 import { IconDeviceLaptop, IconServer } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
@@ -10,17 +11,17 @@ import { useSwitchHost } from './useSwitchHost.ts'
 import classes from './AlwaysOn.module.css'
 
 export function HostBar() {
-  const shown = useActiveHost()
-  return shown === null ? <OnThisComputer /> : <Bar host={shown.name} isShown />
+  const activeHost = useActiveHost()
+  return activeHost === null ? <LocalInstanceBar /> : <InstanceBar host={activeHost.name} isShown />
 }
 
-function OnThisComputer() {
+function LocalInstanceBar() {
   const client = useClient()
   const host = useQuery(backgroundQuery(client)).data?.alwaysOn
-  return useCanAttachHost() && host ? <Bar host={host.name} isShown={false} /> : null
+  return useCanAttachHost() && host ? <InstanceBar host={host.name} isShown={false} /> : null
 }
 
-function Bar({ host, isShown }: { readonly host: string; readonly isShown: boolean }) {
+function InstanceBar({ host, isShown }: { readonly host: string; readonly isShown: boolean }) {
   const switchHost = useSwitchHost()
   const Icon = isShown ? IconServer : IconDeviceLaptop
   return (

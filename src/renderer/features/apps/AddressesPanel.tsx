@@ -1,4 +1,4 @@
-// Lists every app domain with its certificate status, as seen from this computer.
+// Lists every app domain with its certificate status. The checks run from this computer.
 import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
@@ -24,7 +24,7 @@ function useSite(app: string, domain: string): SiteCheck | 'unknown' | undefined
   return site.data ?? (site.error === null ? undefined : 'unknown')
 }
 
-/** Returns text such as `renews in 31 d`, or the problem. */
+/** Returns the certificate's renewal time (`renews in 31 d`), or an error message if the site check failed. */
 const useCertificateLabel = (site: SiteCheck | 'unknown' | undefined): string => {
   const now = useNow()
   if (site === undefined) return 'checking'
@@ -53,7 +53,7 @@ export function CertificateLine({ app, domain }: SiteProps) {
 }
 
 export function AddressesPanel({ services }: { readonly services: readonly Service[] }) {
-  const [shown, setShown] = useState(BATCH_SIZE)
+  const [visibleCount, setShown] = useState(BATCH_SIZE)
   const sites = services.flatMap(({ name, labels }) =>
     (readAppAddress(name, labels)?.domains ?? []).map((domain) => ({ app: name, domain })),
   )
@@ -63,14 +63,14 @@ export function AddressesPanel({ services }: { readonly services: readonly Servi
         <p className={classes.faint}>No app has a domain yet. Apps without a domain use a published port.</p>
       ) : (
         <ul className={classes.list} aria-label="Addresses and certificates">
-          {sites.slice(0, shown).map(({ app, domain }) => (
+          {sites.slice(0, visibleCount).map(({ app, domain }) => (
             <SiteItem key={`${app} ${domain}`} app={app} domain={domain} />
           ))}
         </ul>
       )}
-      {sites.length > shown && (
-        <Button variant="subtle" size="xs" fullWidth onClick={() => setShown(shown + BATCH_SIZE)}>
-          Check {Math.min(BATCH_SIZE, sites.length - shown)} more
+      {sites.length > visibleCount && (
+        <Button variant="subtle" size="xs" fullWidth onClick={() => setShown(visibleCount + BATCH_SIZE)}>
+          Check {Math.min(BATCH_SIZE, sites.length - visibleCount)} more
         </Button>
       )}
     </Panel>

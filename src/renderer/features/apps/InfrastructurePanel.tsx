@@ -1,8 +1,9 @@
 // Shows the infrastructure that all apps share: Traefik, registries, build nodes and commit polling.
 import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
-import type { ReactNode } from 'react'
+import { type ReactNode, useMemo, useState } from 'react'
 import { Link } from 'react-router'
+import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { App, AppCommits } from '../../../shared/model/app.ts'
 import { hasOutdatedArgs, isTraefik, readProxySettings } from '../../../shared/apps/proxyService.ts'
 import {
@@ -17,16 +18,17 @@ import { useCluster } from '../../api/cluster.ts'
 import { serviceInspectQuery } from '../../api/queries.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { formatClock, formatList, formatPlural, imageParts } from '../../ui/format.ts'
+import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { serviceStatus, type Status } from '../../ui/status.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
+import { ActionForm } from '../actions/ActionForm.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
-import { serviceSpecRecord } from '../services/serviceSpecRecord.ts'
-import { useNodeChoices } from '../stacks/templates/DataNodeField.tsx'
+import { serviceSpecRecord } from '../services/serviceSpecSchema.ts'
+import { DataNodeField, type NodeChoice, useNodeChoices } from '../stacks/templates/DataNodeField.tsx'
 import classes from './AppsPage.module.css'
 import { openProxyDialog } from './ProxyDialog.tsx'
-import { openRegistryDialog } from './RegistryDialog.tsx'
 
 export interface InfrastructurePanelProps {
   readonly apps: readonly App[]
@@ -39,8 +41,10 @@ export function InfrastructurePanel({ apps, commits }: InfrastructurePanelProps)
   const builders = [...new Set(apps.map(({ buildOn }) => buildOn))].flatMap(
     (id) => nodes.find((node) => node.id === id)?.hostname ?? [],
   )
-  const unreadable = commits.filter(({ readAt, problem }) => problem !== null && readAt !== null)
-  const [stalest] = unreadable.toSorted((a, b) => String(a.readAt).localeCompare(String(b.readAt)))
+  const unreadableRepositories = commits.filter(({ readAt, problem }) => problem !== null && readAt !== null)
+  const [leastRecentlyChecked] = unreadableRepositories.toSorted((a, b) =>
+    String(a.readAt).localeCompare(String(b.readAt)),
+  )
   return (
     <Panel title="App infrastructure" flush>
       <ul className={classes.list} aria-label="App infrastructure">
@@ -60,10 +64,10 @@ export function InfrastructurePanel({ apps, commits }: InfrastructurePanelProps)
           detail={
             builders.length === 0
               ? 'prefers the node with the build cache, then the least loaded one'
-              : 'apps without a selected build node use the least loaded one'
+              : 'other apps are built on the least loaded node'
           }
         />
-        {stalest === undefined ? (
+        {leastRecentlyChecked === undefined ? (
           <Item
             status="ok"
             name="New commits are checked every minute"
@@ -72,8 +76,8 @@ export function InfrastructurePanel({ apps, commits }: InfrastructurePanelProps)
         ) : (
           <Item
             status="warn"
-            name={`${formatPlural(unreadable.length, 'repository', 'repositories')} could not be read`}
-            detail={`${stalest.app}: not checked since ${formatClock(stalest.readAt ?? '')}`}
+            name={`${formatPlural(unreadableRepositories.length, 'repository', 'repositories')} could not be read`}
+            detail={`${leastRecentlyChecked.app}: not checked since ${formatClock(leastRecentlyChecked.readAt ?? '')}`}
           />
         )}
       </ul>
@@ -105,7 +109,7 @@ function ProxyItem() {
   const traefik = services.find(({ image }) => isTraefik(image))
   const settings = traefik === undefined ? null : readProxySettings(traefik.labels)
   const managers = nodes.filter(({ role }) => role === 'manager').map(({ hostname }) => hostname)
-  const dialog = (label: string) => (
+  const renderDialogButton = (label: string) => (
     <DisabledReason reason={blocked}>
       <Button size="xs" variant="default" onClick={() => openProxyDialog(connection.id, managers, settings)}>
         {label}
@@ -117,8 +121,8 @@ function ProxyItem() {
       <Item
         status="idle"
         name="Traefik is not set up"
-        detail="this reverse proxy gives apps domains and HTTPS"
-        action={dialog('Set up Traefik…')}
+        detail="Traefik is a reverse proxy that provides domains and HTTPS for apps"
+        action={renderDialogButton('Set up Traefik…')}
       />
     )
   const running = (tasksByService.get(traefik.id) ?? []).filter(({ phase }) => phase === 'running')
@@ -135,8 +139,38 @@ function ProxyItem() {
         </Link>
       }
       detail={hostnames.length === 0 ? 'not running' : `accepts requests on ${formatList(hostnames, 4)}`}
-      action={settings === null ? undefined : dialog('Settings…')}
+      action={settings === null ? undefined : renderDialogButton('Settings…')}
     />
+  )
+}
+
+/** @param choices sorted by free disk space, largest first */
+const openRegistryDialog = (connectionId: string, choices: readonly NodeChoice[]): void =>
+  openDialog(
+    'Set up a registry',
+    (control) => <RegistryDialog connectionId={connectionId} choices={choices} control={control} />,
+    560,
+  )
+
+interface RegistryDialogProps {
+  readonly connectionId: string
+  readonly choices: readonly NodeChoice[]
+  readonly control: DialogControl
+}
+
+function RegistryDialog({ connectionId, choices, control }: RegistryDialogProps) {
+  const [node, setNode] = useState(choices[0]?.hostname ?? '')
+  const actions = useMemo<readonly [ActionInput]>(() => [{ kind: 'app.registry', node }], [node])
+  return (
+    <ActionForm
+      connectionId={connectionId}
+      actions={actions}
+      onClose={control.close}
+      confirm="Set up registry"
+      isReady={node !== ''}
+    >
+      <DataNodeField label="Node for the images" choices={choices} value={node} onChange={setNode} />
+    </ActionForm>
   )
 }
 
@@ -165,7 +199,7 @@ function RegistryItem({ apps }: Pick<InfrastructurePanelProps, 'apps'>) {
   const node = nodes.find(({ id }) => id === task?.nodeId)
   const relay = services.find(({ name }) => name === relayService)
   const { status } = serviceStatus(store)
-  const waiting = apps.filter(({ current }) => !isInSwarmRegistry(current)).length
+  const unmigratedAppCount = apps.filter(({ current }) => !isInSwarmRegistry(current)).length
   return (
     <Item
       status={status === 'ok' && relay !== undefined ? serviceStatus(relay).status : status}
@@ -173,7 +207,7 @@ function RegistryItem({ apps }: Pick<InfrastructurePanelProps, 'apps'>) {
       detail={
         node === undefined
           ? 'not running: new versions are copied over SSH'
-          : `on ${node.hostname}; ${waiting === 0 ? 'new nodes pull from it' : `${formatPlural(waiting, 'app moves', 'apps move')} there with the next deploy`}`
+          : `on ${node.hostname}; ${unmigratedAppCount === 0 ? 'new nodes pull from it' : `${formatPlural(unmigratedAppCount, 'app moves', 'apps move')} there with the next deploy`}`
       }
     />
   )

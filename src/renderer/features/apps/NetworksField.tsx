@@ -13,17 +13,17 @@ export interface NetworksFieldProps {
   /** All networks in the cluster. */
   readonly networks: readonly Network[]
   readonly services: readonly Service[]
-  /** Traefik's network, which is joined automatically and not offered. */
+  /** Traefik's network. The app joins it automatically, so it is left out of the options. */
   readonly proxyNetwork?: string | null
   readonly error?: string | undefined
 }
 
 export function NetworksField(props: NetworksFieldProps) {
   const { app, value, onChange, networks, services, proxyNetwork = null, error } = props
-  const offered = networks
+  const selectableNetworks = networks
     .filter(({ scope, ingress, name }) => scope === 'swarm' && !ingress && name !== proxyNetwork)
     .toSorted((a, b) => a.name.localeCompare(b.name))
-  const stacks = Map.groupBy(offered, ({ stack }) => stack)
+  const stacks = Map.groupBy(selectableNetworks, ({ stack }) => stack)
   /** Maps each "All networks of …" option to the stack's networks. */
   const stackOptions = new Map<string, readonly string[]>()
   const data = [...stacks].flatMap(([stack, all]) => {
@@ -57,17 +57,17 @@ export function NetworksField(props: NetworksFieldProps) {
 }
 
 /**
- * Returns the DNS names of the services on these networks. Uses a stack service's short alias, unless another
- * service shares it and makes it ambiguous.
+ * Returns the DNS names of the services on these networks. A stack service is listed by its short alias if the
+ * alias is unique, and by its full name otherwise.
  */
 export function getReachableNames(
   app: string,
-  joined: readonly string[],
+  joinedNetworks: readonly string[],
   networks: readonly Network[],
   services: readonly Service[],
 ): string[] {
   // A service can refer to a network by ID or by name.
-  const keys = networks.flatMap(({ id, name }) => (joined.includes(name) ? [id, name] : []))
+  const keys = networks.flatMap(({ id, name }) => (joinedNetworks.includes(name) ? [id, name] : []))
   const peers = services.filter(
     (each) =>
       each.name !== app &&

@@ -7,7 +7,7 @@ import type { ClusterSnapshot } from '../../api/cluster.ts'
 import type { FieldErrors } from '../../ui/form/validation.ts'
 import { formatList, formatPlural } from '../../ui/format.ts'
 import { searchableSelectProps } from '../../ui/searchableSelectProps.ts'
-import { SpaceChoices } from '../images/SpaceChoices.tsx'
+import { PruneOptionsFields } from '../images/PruneOptionsFields.tsx'
 import { isScalable, nodeOptions, stacksOf } from './ruleChoices.ts'
 import {
   allowsManyTargets,
@@ -52,15 +52,15 @@ export function titleOf({ template, actions }: RuleStep, { services }: ClusterSn
   )
 }
 
-/** Null if the action has no dialog for its settings. */
+/** Summarizes the settings that are edited in the action's dialog. Returns null if there is no such dialog. */
 export function summaryOf(action: Action): string | null {
   if (action.kind === 'service.scale') return `To ${formatPlural(action.replicas, 'replica')}`
   if (action.kind === 'service.image')
     return action.newest === undefined ? `To ${action.image}` : IMAGE_POLICIES[action.newest]
   if (action.kind === 'service.exec') return [action.command].flat().join(' ')
   if (action.kind !== 'backup.create') return null
-  const kept = formatPlural(action.keep?.copies ?? 7, 'backup')
-  return `${getActionLabels(action).target.name} to ${action.destination}, keeping ${kept}`.replace(
+  const retentionLabel = formatPlural(action.keep?.copies ?? 7, 'backup')
+  return `${getActionLabels(action).target.name} to ${action.destination}, keeping ${retentionLabel}`.replace(
     /^all/,
     'All',
   )
@@ -70,7 +70,7 @@ interface StepFieldsProps {
   readonly step: RuleStep
   readonly cluster: ClusterSnapshot
   readonly errors: FieldErrors
-  /** The load sets the replicas, and the rule scales one service. */
+  /** True for an autoscaling rule, which has a single service and no fixed replica count. */
   readonly isByLoad: boolean
   readonly onChange: (step: RuleStep) => void
   readonly onOpenDialog: () => void
@@ -106,7 +106,7 @@ interface Option {
   readonly label: string
 }
 
-/** A rule may name a node by its host name, or something that no longer exists. Both must stay selectable. */
+/** Adds selected values that are missing from the options, such as a node's hostname or a deleted service. */
 function withSelected(options: readonly Option[], selected: readonly string[]): Option[] {
   const known = new Set(options.map(({ value }) => value))
   const others = selected.filter((value) => !known.has(value))
@@ -154,7 +154,7 @@ function TargetField({ step, cluster, errors, isByLoad, onChange }: StepFieldsPr
 function InlineSettings({ step, cluster, errors, onChange }: StepFieldsProps) {
   const { template: action } = step
   const set = (change: Readonly<Record<string, unknown>>) => onChange(withSettings(step, change))
-  const text = (field: string, label: string, value: string, description?: string) => (
+  const renderTextField = (field: string, label: string, value: string, description?: string) => (
     <TextInput
       label={label}
       description={description}
@@ -165,7 +165,7 @@ function InlineSettings({ step, cluster, errors, onChange }: StepFieldsProps) {
       spellCheck={false}
     />
   )
-  const select = (field: string, label: string, value: string, data: readonly string[]) => (
+  const renderSelect = (field: string, label: string, value: string, data: readonly string[]) => (
     <Select
       label={label}
       data={[...new Set([...data, value])]}
@@ -175,7 +175,7 @@ function InlineSettings({ step, cluster, errors, onChange }: StepFieldsProps) {
       error={errors[field]}
     />
   )
-  const nodes = (selected: string[]) => (
+  const renderNodeSelect = (selected: string[]) => (
     <MultiSelect
       label="Nodes"
       data={withSelected([{ value: allNodes, label: 'All nodes' }, ...nodeOptions(cluster)], selected)}
@@ -189,16 +189,16 @@ function InlineSettings({ step, cluster, errors, onChange }: StepFieldsProps) {
   if (action.kind === 'image.prune')
     return (
       <>
-        {nodes(action.nodes)}
-        <SpaceChoices value={action} isRule onChange={set} />
+        {renderNodeSelect(action.nodes)}
+        <PruneOptionsFields value={action} isRule onChange={set} />
         {errors['kinds'] !== undefined && <Input.Error role="alert">{errors['kinds']}</Input.Error>}
       </>
     )
   if (action.kind === 'image.pull')
     return (
       <>
-        {text('image', 'Image', action.image)}
-        {nodes(action.nodes)}
+        {renderTextField('image', 'Image', action.image)}
+        {renderNodeSelect(action.nodes)}
       </>
     )
   if (action.kind === 'cluster.rebalance')
@@ -224,14 +224,21 @@ function InlineSettings({ step, cluster, errors, onChange }: StepFieldsProps) {
   if (action.kind === 'backup.test')
     return (
       <>
-        {text('name', 'Volume or database', action.name)}
-        {text('destination', 'Destination', action.destination)}
-        {text('copy', 'Backup', action.copy, 'Enter newest, or the path of a backup’s manifest.')}
+        {renderTextField('name', 'Volume or database', action.name)}
+        {renderTextField('destination', 'Destination', action.destination)}
+        {renderTextField(
+          'copy',
+          'Backup',
+          action.copy,
+          'Enter “newest” for the most recent backup, or the path of a backup manifest.',
+        )}
       </>
     )
   if (action.kind === 'node.availability')
-    return select('availability', 'Availability', action.availability, ['active', 'pause', 'drain'])
-  if (action.kind === 'stack.deployNewest') return select('stack', 'Stack', action.stack, stacksOf(cluster))
-  if (action.kind === 'swarm.rotateToken') return select('role', 'Token', action.role, ['worker', 'manager'])
-  return action.kind === 'cluster.testOverlay' ? text('image', 'Image', action.image) : null
+    return renderSelect('availability', 'Availability', action.availability, ['active', 'pause', 'drain'])
+  if (action.kind === 'stack.deployNewest')
+    return renderSelect('stack', 'Stack', action.stack, stacksOf(cluster))
+  if (action.kind === 'swarm.rotateToken')
+    return renderSelect('role', 'Token', action.role, ['worker', 'manager'])
+  return action.kind === 'cluster.testOverlay' ? renderTextField('image', 'Image', action.image) : null
 }

@@ -27,7 +27,7 @@ interface TriggerFieldsProps {
   readonly trigger: TriggerState
   /** Set if the action scales exactly one service, which enables the load trigger. */
   readonly scaleTarget?: ScaleTarget | null
-  /** Marks a missing value as an error. */
+  /** If true, a missing value is shown as an error. */
   readonly isSubmitted?: boolean
 }
 
@@ -150,8 +150,8 @@ function LoadFields({ trigger: { values, change, when }, scaleTarget }: TriggerF
       {number('min', 'Min replicas')}
       {number('max', 'Max replicas')}
       <p>
-        The target is a percentage of a task’s limit, or of its node if it has no limit. The service scales up
-        immediately, and scales down after the load has stayed low for 5 minutes.
+        The target is a percentage of a task’s limit, or of the node’s capacity if there is no limit. The
+        service scales up immediately, and scales down after the load has stayed low for 5 minutes.
       </p>
       {scaleTarget && when?.kind === 'load' && <LoadPreview {...scaleTarget} when={when} />}
     </div>

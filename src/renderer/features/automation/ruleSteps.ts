@@ -7,7 +7,7 @@ import { validateAction } from '../actions/validateAction.ts'
 
 export interface RuleStep {
   readonly key: number
-  /** Holds the settings, even while no service or node is selected. */
+  /** The settings that the step's actions share. Preserved even if no service or node is selected. */
   readonly template: Action
   /** May be invalid while the user types. */
   readonly actions: readonly Action[]
@@ -15,10 +15,10 @@ export interface RuleStep {
 
 let lastKey = 0
 
-/** Fields that describe one service or node, and must not be copied to another. */
+/** Fields that are specific to one service or node, and must not be copied to the step's other targets. */
 const TARGET_FIELDS = new Set(['service', 'node', 'from', 'together', 'except', 'lastImage'])
 
-/** The service or node of an action that has exactly one. */
+/** Returns the service or node that an action targets, or null if it has no single target. */
 export const targetOfAction = (action: Action): string | null =>
   'service' in action
     ? action.service
@@ -26,7 +26,7 @@ export const targetOfAction = (action: Action): string | null =>
       ? action.node
       : null
 
-/** A fixed image belongs to one service. */
+/** Whether a step can have several targets. Setting an exact image is limited to one service. */
 export const allowsManyTargets = (action: Action): boolean =>
   targetOfAction(action) !== null && (action.kind !== 'service.image' || action.newest !== undefined)
 
@@ -40,13 +40,13 @@ const settingsOf = (action: Action): string =>
 export function toSteps(actions: readonly Action[]): RuleStep[] {
   const steps: Array<RuleStep & { actions: Action[] }> = []
   for (const action of actions) {
-    const last = steps.at(-1)
-    const fits =
-      last !== undefined &&
+    const lastStep = steps.at(-1)
+    const belongsToLastStep =
+      lastStep !== undefined &&
       allowsManyTargets(action) &&
-      settingsOf(last.template) === settingsOf(action) &&
-      !last.actions.some((each) => targetOfAction(each) === targetOfAction(action))
-    if (fits) last.actions.push(action)
+      settingsOf(lastStep.template) === settingsOf(action) &&
+      !lastStep.actions.some((each) => targetOfAction(each) === targetOfAction(action))
+    if (belongsToLastStep) lastStep.actions.push(action)
     else steps.push({ key: ++lastKey, template: action, actions: [action] })
   }
   return steps
@@ -70,7 +70,7 @@ export function withTargets(
   }
   const actions = targets.map((target) => {
     const action = step.actions.find((each) => targetOfAction(each) === target) ?? create(target)
-    // No task may move to a node that the same step drains next.
+    // List the other nodes being drained, so that tasks are not moved to them.
     return action.kind === 'node.drain'
       ? { ...action, together: targets.filter((each) => each !== target) }
       : action
@@ -85,8 +85,8 @@ export const withSettings = (step: RuleStep, change: Readonly<Record<string, unk
   actions: step.actions.map((action) => ({ ...action, ...change })),
 })
 
-/** Takes the result of an action's dialog. A dialog that edits one action changes the settings of the whole step. */
-export function applyDialog(step: RuleStep, edited: readonly Action[]): RuleStep[] {
+/** Applies the actions edited in a dialog. If the dialog returns only one, its settings apply to all targets. */
+export function applyEditedActions(step: RuleStep, edited: readonly Action[]): RuleStep[] {
   const [first] = edited
   const actions =
     first === undefined || !('service' in first) || edited.length === step.actions.length
@@ -95,8 +95,8 @@ export function applyDialog(step: RuleStep, edited: readonly Action[]): RuleStep
   return toSteps(actions).map((each, index) => (index === 0 ? { ...each, key: step.key } : each))
 }
 
-/** `target` is the step's list of services or nodes. */
-export function errorsOf({ template, actions }: RuleStep): FieldErrors {
+/** Validates a step. The error key `target` refers to the field that lists its services or nodes. */
+export function validateStep({ template, actions }: RuleStep): FieldErrors {
   if (actions.length === 0) return { target: `Choose a ${'service' in template ? 'service' : 'node'}.` }
   if ('nodes' in template && template.nodes.length === 0) return { nodes: 'Choose a node.' }
   if (template.kind === 'cluster.rebalance' && template.services.length === 0)
@@ -104,7 +104,7 @@ export function errorsOf({ template, actions }: RuleStep): FieldErrors {
   if (template.kind === 'image.prune' && removesNothing(template)) return { kinds: 'Choose what to remove.' }
   const [invalid] = actions
     .map((action) => validateAction(action))
-    .filter((read) => read.errors !== undefined)
+    .filter((result) => result.errors !== undefined)
   return invalid?.errors ?? {}
 }
 

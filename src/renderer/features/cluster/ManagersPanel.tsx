@@ -2,7 +2,7 @@
 import { shallowEqual } from '@mantine/hooks'
 import { useMemo } from 'react'
 import { Link } from 'react-router'
-import { byName } from '../../../shared/text/byName.ts'
+import { byName } from '../../../shared/text/naturalSort.ts'
 import type { ClusterHealth } from '../../../shared/model/cluster.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { NodeLink } from '../../../shared/model/nodeLink.ts'
@@ -18,7 +18,7 @@ import type { LabeledStatus } from '../../ui/status.ts'
 import { formatLatency } from '../connections/latency.ts'
 import { useNodeLinks } from '../nodes/useNodeLinks.ts'
 import { describeQuorum } from '../overview/describeQuorum.ts'
-import { stripCommonPrefix } from '../overview/shortNames.ts'
+import { stripCommonPrefix } from '../overview/shortHostnames.ts'
 import classes from './Cluster.module.css'
 
 export function ManagersPanel() {
@@ -139,7 +139,7 @@ export interface ManagerRow {
   readonly zone: string | null
 }
 
-/** The first of these labels that is set gives the zone. */
+/** Node labels that specify a zone, in order of precedence. */
 const zoneLabels = ['zone', 'az', 'availability-zone', 'topology.kubernetes.io/zone', 'rack', 'region']
 
 /** @param links node connections by node ID, or null while loading */

@@ -27,13 +27,13 @@ export function useSwarmDetails(connectionId: string): SwarmDetailsState {
       state.data?.ca.rotating === true ? ROTATION_POLL_INTERVAL_MS : POLL_INTERVAL_MS,
   })
   useRefetchOnOperation(connectionId)
-  // Keep the last error. A query without data clears it on refetch, which takes 20 s without a leader.
-  const [failed, setFailed] = useState<unknown>(null)
-  if (result.error !== null && result.error !== failed) setFailed(result.error)
-  if (result.isSuccess && failed !== null) setFailed(null)
+  // Remember the last error. TanStack Query clears it during a refetch, which takes 20 s if there is no leader.
+  const [lastError, setLastError] = useState<unknown>(null)
+  if (result.error !== null && result.error !== lastError) setLastError(result.error)
+  if (result.isSuccess && lastError !== null) setLastError(null)
   return {
     details: result.data ?? null,
-    error: failed === null ? null : errorData(failed),
+    error: lastError === null ? null : errorData(lastError),
     retry: () => void result.refetch(),
   }
 }

@@ -80,7 +80,7 @@ export function AddressDialog({ connection, discovered = null, onClose }: Addres
     form.set(keyPrompt.form)
     form.setErrors({ [keyPrompt.field]: `${error.message} ${error.hint}` })
   }
-  /** Skipped if no swarm is saved yet. An address that is unreachable now can still be saved. */
+  /** Finds a saved connection to the same swarm. Connection errors are ignored, so that they do not block saving. */
   const findSavedSwarm = async (draft: ConnectionDraft): Promise<Connection | null> => {
     if (!connections.some(({ swarmId }) => swarmId !== undefined)) return null
     const found = testResult ?? (await client.connections.test(draft).catch(() => null))
@@ -91,8 +91,8 @@ export function AddressDialog({ connection, discovered = null, onClose }: Addres
     event.preventDefault()
     submit('save', async (draft) => {
       if (isNew) {
-        const known = duplicate === null ? await findSavedSwarm(draft) : null
-        if (known !== null) return setDuplicate(known)
+        const savedConnection = duplicate === null ? await findSavedSwarm(draft) : null
+        if (savedConnection !== null) return setDuplicate(savedConnection)
         const added = await client.connections.add(draft)
         onClose()
         await navigate(address.overview(added.id))

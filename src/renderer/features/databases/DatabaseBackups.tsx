@@ -9,7 +9,7 @@ import type { Service } from '../../../shared/model/service.ts'
 import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../api/cluster.ts'
-import { useLatest } from '../../api/useLatest.ts'
+import { useLatestStreamItem } from '../../api/useLatestStreamItem.ts'
 import { AttentionNotice } from '../../ui/AttentionNotice.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
@@ -26,7 +26,7 @@ import classes from './Databases.module.css'
 export interface DatabaseBackups {
   /** Null if the database is not listed. Undefined while loading. */
   readonly data: DataWithBackups | null | undefined
-  /** The rule that backs it up, or null if there is none. Undefined while loading or if the database is excluded. */
+  /** The database's backup rule, or null if it has none. Undefined while loading or if excluded from backups. */
   readonly rule: AutomationRule | null | undefined
   readonly error: AppErrorData | null
 }
@@ -47,7 +47,7 @@ export function useDatabaseBackups(): (service: DatabaseService) => DatabaseBack
   const client = useClient()
   const connectionId = useConnectionId()
   const { reading, error } = useBackups(connectionId)
-  const { value } = useLatest(
+  const { value } = useLatestStreamItem(
     useCallback((signal) => client.automation.watch({ connectionId }, { signal }), [client, connectionId]),
   )
   return (service) => {

@@ -37,7 +37,7 @@ export function DesktopEvents() {
       case 'download':
         return notifyDownload(event, client)
       case 'notificationRefused':
-        return notifyRefusal(event)
+        return showFallbackNotification(event)
     }
   })
 
@@ -55,8 +55,8 @@ export function DesktopEvents() {
 }
 
 /**
- * Electron focuses the menu bar when Alt is pressed and released on its own. It does not see the keys that the page handles, so
- * Alt+Left or Alt+B in a terminal would count as that if Alt is released first, and the next keys would be lost.
+ * Stops Alt shortcuts from focusing the menu bar. Electron does not see keys that the page handles, so it can
+ * mistake Alt+Left or Alt+B in a terminal for Alt alone. The menu bar would then swallow the next keystrokes.
  */
 function keepFocusAfterAltShortcuts(): () => void {
   const stop = new AbortController()
@@ -121,7 +121,7 @@ function notifyDownload({ id, fileName, outcome }: EventOf<'download'>, client: 
   })
 }
 
-function notifyRefusal({ title, body, reason, hint }: EventOf<'notificationRefused'>): void {
+function showFallbackNotification({ title, body, reason, hint }: EventOf<'notificationRefused'>): void {
   notifications.show({
     color: 'yellow',
     title: 'The system did not show a notification',

@@ -2,8 +2,12 @@
 import { ModalsProvider } from '@mantine/modals'
 import { memo, useEffect, useRef } from 'react'
 import { NavigationType, Outlet, useLocation, useMatch, useNavigationType } from 'react-router'
+import type { AppErrorData } from '../../../shared/errors.ts'
 import { ClusterContext, useLiveCluster, useTransportStatus } from '../../api/cluster.ts'
 import { useActiveHost } from '../../api/activeHost.ts'
+import { CommandLine } from '../../ui/CommandLine.tsx'
+import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import typography from '../../ui/typography.module.css'
 import { HostBar } from '../alwaysOn/HostBar.tsx'
 import { HostUnreachable } from '../alwaysOn/HostUnreachable.tsx'
 import { ConnectionDialogs } from '../connections/ConnectionDialogs.tsx'
@@ -13,13 +17,12 @@ import { Palette } from '../palette/Palette.tsx'
 import { OpenPorts } from '../forwards/OpenPorts.tsx'
 import { TerminalDock } from '../terminals/TerminalDock.tsx'
 import { ClusterHeader } from './ClusterHeader.tsx'
-import { DeletedPasswords } from './DeletedPasswords.tsx'
+import { DeletedPasswordsBanner } from './DeletedPasswordsBanner.tsx'
 import { rememberPosition } from './HistoryButtons.tsx'
 import { OfflineBanner } from './OfflineBanner.tsx'
 import { PlainHeader } from './PlainHeader.tsx'
-import { Rail } from './Rail.tsx'
+import { ClusterRail } from './ClusterRail.tsx'
 import { Sidebar } from './Sidebar.tsx'
-import { TokenRefused } from './TokenRefused.tsx'
 import { useGlobalShortcuts } from './useGlobalShortcuts.tsx'
 import { BackendLostBanner } from './BackendLostBanner.tsx'
 import classes from './Frame.module.css'
@@ -52,7 +55,7 @@ const FrameLayout = memo(function Parts({ connectionId, isSetup }: FrameLayoutPr
             Skip to the content
           </a>
           <HostBar />
-          <Rail current={connectionId} />
+          <ClusterRail current={connectionId} />
           {isSetup ? (
             // The setup wizard has its own header and footer.
             <div className={classes.setup}>
@@ -103,7 +106,7 @@ function Content() {
     <main id="content" className={classes.content} data-page={pathname}>
       <BackendLostBanner />
       <OfflineBanner />
-      <DeletedPasswords />
+      <DeletedPasswordsBanner />
       <div ref={ref} className={classes.scroll} tabIndex={-1}>
         <Outlet />
       </div>
@@ -141,7 +144,7 @@ function useScrollAndFocusRestoration() {
     return () => element?.removeEventListener('focusin', remember)
   }, [key])
   useEffect(() => {
-    // Move the focus only if it was lost with the previous page. A sidebar link keeps it.
+    // Focus the new page only if nothing else, such as a sidebar link, has focus.
     if (document.activeElement !== document.body) return
     const selector = kind === NavigationType.Pop ? focused.current.get(key) : undefined
     const previous = selector === undefined ? null : ref.current?.querySelector<HTMLElement>(selector)
@@ -159,8 +162,26 @@ function selectorOf(element: Element): string | null {
   return link ? `a[href="${CSS.escape(link)}"]` : null
 }
 
-/** The hash belongs to the router, so the skip link moves the focus itself. */
+/** Focuses the content in code. A plain `#content` link would conflict with hash routing. */
 function focusContent(event: { preventDefault(): void }): void {
   event.preventDefault()
   document.querySelector<HTMLElement>('#content > [tabindex]')?.focus()
+}
+
+/** Shown if the access token is missing or no longer valid. */
+function TokenRefused({ error }: { readonly error: AppErrorData }) {
+  return (
+    <main className={classes.fullPage}>
+      <div className={classes.notice}>
+        <h1 className={typography.visuallyHidden}>Swarmdeck</h1>
+        <ErrorNotice error={error} title="Access denied." />
+        <p style={{ margin: '16px 0 8px', color: 'var(--sd-text2)' }}>
+          If an admin sent you this link, it may have expired or been revoked. Without --token-file, Swarmdeck
+          creates a new token each time it starts and prints the full URL. If Swarmdeck is no longer running,
+          start it again:
+        </p>
+        <CommandLine commands="npm run serve" label="Command" />
+      </div>
+    </main>
+  )
 }

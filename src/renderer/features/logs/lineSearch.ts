@@ -18,7 +18,7 @@ export interface Searcher {
   end(): void
 }
 
-/** Applies per batch, from when the worker starts it. Plain text searches need no timeout. */
+/** The time limit for the worker to match a regular expression against one batch of lines. */
 export const REGEX_TIMEOUT_MS = 2_000
 const BATCH_LINES = 5_000
 const BATCH_CHARS = 1_000_000
@@ -34,7 +34,7 @@ export class LineSearch {
   #search: LogSearch | null = null
   #hits = new Map<number, Hits>()
   #waiting: DisplayLine[] = []
-  /** The highest queued key. Keys follow arrival order, so late lines are not skipped. */
+  /** The key of the last line queued for searching. Keys follow arrival order, so out-of-order lines are not skipped. */
   #lastQueuedKey = -1
 
   constructor(startSearcher: () => Searcher) {
@@ -45,20 +45,23 @@ export class LineSearch {
     return this.#results
   }
 
-  /** Searches any new lines. @param search must be referentially stable; null clears the search */
+  /**
+   * Searches any new lines.
+   * @param search must be referentially stable; null clears the search
+   */
   update(search: LogSearch | null, lines: readonly DisplayLine[]): void {
     if (search !== this.#search) {
       this.#search = search
       this.#reset()
     }
     if (search === null || this.#results.get().state === 'stopped') return
-    let newest = this.#lastQueuedKey
+    let highestKey = this.#lastQueuedKey
     for (const line of lines) {
       if (line.key <= this.#lastQueuedKey) continue
       this.#waiting.push(line)
-      newest = Math.max(newest, line.key)
+      highestKey = Math.max(highestKey, line.key)
     }
-    this.#lastQueuedKey = newest
+    this.#lastQueuedKey = highestKey
     this.#prune(lines)
     if (!this.#isBusy) this.#next()
   }
@@ -70,7 +73,7 @@ export class LineSearch {
   }
 
   #reset(): void {
-    // The running task belongs to the previous search.
+    // Cancel the previous search if it is still running.
     if (this.#isBusy) this.#terminateWorker()
     this.#hits = new Map()
     this.#waiting = []
@@ -107,14 +110,14 @@ export class LineSearch {
   }
 
   #addResults(lines: readonly DisplayLine[], response: SearchResponse): void {
-    let isNew = false
+    let hasNewHits = false
     for (const [index, line] of lines.entries()) {
       const hits = response[index]
       if (hits === null || hits === undefined) continue
       this.#hits.set(line.key, hits)
-      isNew = true
+      hasNewHits = true
     }
-    if (isNew && this.#results.get().state === 'done') this.#publish()
+    if (hasNewHits && this.#results.get().state === 'done') this.#publish()
   }
 
   #publish(): void {
@@ -124,8 +127,8 @@ export class LineSearch {
   /** Removes matches for lines that the buffer has dropped. */
   #prune(lines: readonly DisplayLine[]): void {
     if (this.#hits.size <= lines.length * 1.5) return
-    const kept = new Set(lines.map((line) => line.key))
-    for (const key of this.#hits.keys()) if (!kept.has(key)) this.#hits.delete(key)
+    const bufferedKeys = new Set(lines.map((line) => line.key))
+    for (const key of this.#hits.keys()) if (!bufferedKeys.has(key)) this.#hits.delete(key)
   }
 
   #terminateWorker(): void {

@@ -25,26 +25,26 @@ export const operationStatus = ({
   return statuses[state]
 }
 
-/** How long a successful operation stays in the strip. */
+/** How long a successful operation stays in the collapsed tray. */
 const SUCCESS_VISIBLE_MS = 12_000
-/** The latest operation stays longer if it offers Undo or a URL. */
+/** How long the latest operation stays in the collapsed tray if it has an Undo button or a URL. */
 const ACTIONABLE_VISIBLE_MS = 120_000
 
 /** Parses the last log line of a deploy, such as `Open http://10.0.0.2:8080 (node2)`. */
 export const getDeployedUrl = ({ state, log }: Pick<Operation, 'state' | 'log'>): string | null =>
   state === 'converged' ? (/^Open (https?:\/\/\S+)/.exec(log.at(-1)?.text ?? '')?.[1] ?? null) : null
 
-/** These operations stay in the strip until they are cleared. */
+/** Whether the operation stays in the collapsed tray until the user clears it. */
 export const needsAttention = (operation: Pick<Operation, 'state' | 'error'>): boolean =>
   ['failed', 'paused', 'rolledBack'].includes(operation.state) || wasInterrupted(operation)
 
 /** Operations that are running, just finished or need attention. Oldest first, so that items do not jump. */
-export function selectForStrip(operations: readonly Operation[], now: number): readonly Operation[] {
+export function selectTrayOperations(operations: readonly Operation[], now: number): readonly Operation[] {
   const latest = operations.reduce<string>(
     (last, { endedAt }) => ((endedAt ?? '') > last ? (endedAt ?? '') : last),
     '',
   )
-  const shownFor = (operation: Operation): number =>
+  const getVisibleMs = (operation: Operation): number =>
     operation.endedAt === latest && (operation.undo !== null || getDeployedUrl(operation) !== null)
       ? ACTIONABLE_VISIBLE_MS
       : SUCCESS_VISIBLE_MS
@@ -53,18 +53,18 @@ export function selectForStrip(operations: readonly Operation[], now: number): r
       (operation) =>
         operation.state === 'running' ||
         needsAttention(operation) ||
-        (operation.endedAt !== null && now - Date.parse(operation.endedAt) < shownFor(operation)),
+        (operation.endedAt !== null && now - Date.parse(operation.endedAt) < getVisibleMs(operation)),
     )
     .sort((a, b) => (a.startedAt < b.startedAt ? -1 : 1))
 }
 
 /** As in `step 2 of 5`. Null if there is only one step, or if a task count is shown instead. */
 export function formatCurrentStep({ state, steps, progress }: Operation): string | null {
-  const at = steps.findIndex((step) => step.state === 'running')
-  const isCounted = progress !== null && progress.total > 0
-  return state !== 'running' || at < 0 || steps.length < 2 || isCounted
+  const stepIndex = steps.findIndex((step) => step.state === 'running')
+  const hasTaskCount = progress !== null && progress.total > 0
+  return state !== 'running' || stepIndex < 0 || steps.length < 2 || hasTaskCount
     ? null
-    : `step ${at + 1} of ${steps.length}`
+    : `step ${stepIndex + 1} of ${steps.length}`
 }
 
 export const getElapsedSeconds = (operation: Operation, now: number): number =>

@@ -7,14 +7,14 @@ import type { ClusterSnapshot } from '../../api/cluster.ts'
 import { HoneycombLegend } from '../../ui/HoneycombLegend.tsx'
 import { formatBytes, formatCores, formatPlural } from '../../ui/format.ts'
 import { Panel } from '../../ui/Panel.tsx'
-import { countPhases, currentTasks, sumOfPhases } from '../../ui/phases.ts'
+import { countPhases, currentTasks, sumOfPhases } from '../../ui/taskPhases.ts'
 import { slotKeyOf } from '../tasks/resolveTask.ts'
 import { NodeTile } from './NodeTile.tsx'
 import { nodeTiles } from './nodeTiles.ts'
 import { QuorumTile } from './QuorumTile.tsx'
 import classes from './Overview.module.css'
 
-/** Eight rows of five cells, two of which show the quorum. If the nodes do not all fit, only four rows are shown. */
+/** Fills an 8 × 5 grid, minus two cells for the quorum tile. Larger clusters show only TRUNCATED_TILES nodes. */
 const MAX_TILES = 38
 const TRUNCATED_TILES = 18
 

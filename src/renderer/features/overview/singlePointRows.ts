@@ -1,5 +1,5 @@
 // Rows for the single points of failure. Services that only lack a second replica share one row.
-import type { FailureCause, SinglePoint } from '../../../shared/model/failure.ts'
+import type { FailureCause, SinglePoint } from '../../../shared/model/nodeFailure.ts'
 import { formatList } from '../../ui/format.ts'
 import type { Status } from '../../ui/status.ts'
 
@@ -13,10 +13,10 @@ export interface SinglePointRow {
 }
 
 const isOneReplica = ({ causes }: SinglePoint): boolean => causes.every(({ kind }) => kind === 'oneReplica')
-/** As many names as fit into a line. */
+/** The number of service names that fit on one line. */
 const MAX_NAMES = 5
 
-/** @param isExpanded gives every service its own row */
+/** @param isExpanded if true, every service gets its own row */
 export function toSinglePointRows(
   points: readonly SinglePoint[],
   isExpanded: boolean,

@@ -1,9 +1,10 @@
 // Lists unfinished setups, and finished ones that still store an unlock key.
 import { ActionIcon, Button, Tooltip } from '@mantine/core'
 import { IconTrash } from '@tabler/icons-react'
-import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { queryOptions, useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import { Link } from 'react-router'
+import type { Client } from '../../../shared/contract/index.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import type { SetupSummary } from '../../../shared/model/setup.ts'
 import { address } from '../../api/addresses.ts'
@@ -18,7 +19,6 @@ import { SimpleTable } from '../../ui/SimpleTable.tsx'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import type { LabeledStatus } from '../../ui/status.ts'
 import { saveHostInput } from './hostInputStorage.ts'
-import { setupKeys, setupsQuery } from './setupQueries.ts'
 import { useAsyncRequest } from './useAsyncRequest.ts'
 import table from './SetupTable.module.css'
 
@@ -30,10 +30,25 @@ const states: Readonly<Record<SetupSummary['state'], LabeledStatus>> = {
   done: { status: 'done', word: 'Done, unlock key stored' },
 }
 
+const setupKeys = {
+  list: ['setups'] as const,
+}
+
+const RUNNING_POLL_INTERVAL_MS = 3_000
+
+const setupsQuery = (client: Client) =>
+  queryOptions({
+    queryKey: setupKeys.list,
+    queryFn: ({ signal }) => client.setup.list(undefined, { signal }),
+    staleTime: 0,
+    refetchInterval: ({ state }) =>
+      state.data?.some((each) => each.state === 'running') === true ? RUNNING_POLL_INTERVAL_MS : false,
+  })
+
 export function SetupList() {
   const client = useClient()
   const setups = useQuery(setupsQuery(client))
-  const [removed, setRemoved] = useState<SetupSummary | null>(null)
+  const [setupToDelete, setSetupToDelete] = useState<SetupSummary | null>(null)
   if (setups.isError)
     return (
       <ErrorNotice
@@ -82,7 +97,7 @@ export function SetupList() {
                     <ActionIcon
                       size="xs"
                       aria-label={`Delete ${nameOf(each)}`}
-                      onClick={() => setRemoved(each)}
+                      onClick={() => setSetupToDelete(each)}
                     >
                       <IconTrash size={15} stroke={1.6} aria-hidden />
                     </ActionIcon>
@@ -93,7 +108,9 @@ export function SetupList() {
           },
         ]}
       />
-      {removed !== null && <DeleteDialog setup={removed} onClose={() => setRemoved(null)} />}
+      {setupToDelete !== null && (
+        <DeleteDialog setup={setupToDelete} onClose={() => setSetupToDelete(null)} />
+      )}
     </Panel>
   )
 }

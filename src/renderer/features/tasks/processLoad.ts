@@ -8,16 +8,16 @@ export interface ProcessReading {
   readonly processes: readonly ContainerProcess[]
 }
 
-/** Whole seconds of CPU time are too coarse for shorter intervals. */
+/** The minimum time between two compared readings. Shorter intervals are too imprecise. */
 const MIN_INTERVAL_MS = 9_000
 export const WINDOW_MS = 20_000
 
 /** Appends a reading and drops readings that are outside the window. */
 export const withReading = (
-  before: readonly ProcessReading[],
+  readings: readonly ProcessReading[],
   next: ProcessReading,
 ): readonly ProcessReading[] => [
-  ...before.filter(({ at }) => at >= next.at - WINDOW_MS && at < next.at),
+  ...readings.filter(({ at }) => at >= next.at - WINDOW_MS && at < next.at),
   next,
 ]
 

@@ -4,7 +4,7 @@ import type { Terminal, TerminalTarget } from '../../../shared/model/terminal.ts
 import { useApi, useClient } from '../../api/ApiProvider.tsx'
 import { followStream } from '../../api/followStream.ts'
 import { notifyError } from '../connections/notifyError.ts'
-import { dock, showTerminal } from './dock.ts'
+import { dock, showTerminal } from './dockState.ts'
 import { startBufferingKeys, takeBufferedKeys } from './keyBuffer.ts'
 
 /** The terminals of all clusters. Null while loading. */
@@ -35,7 +35,7 @@ export async function openTerminal(
     const { id } = await client.terminals.open({ ...asked, size: { cols: 100, rows: 24 } })
     show(id)
     if (dock.get().focus === id) return
-    // The user navigated away, but the buffered input was still meant for this terminal.
+    // The user navigated away before the terminal got focus, so send it the buffered input directly.
     const text = takeBufferedKeys()
     if (text !== '') await client.terminals.write({ id, text })
   } catch (error) {

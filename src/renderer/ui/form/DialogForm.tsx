@@ -1,13 +1,13 @@
-// The layout of a dialog that calls a contract method: fields, the error of the request, and buttons.
+// The layout of a dialog form that submits an API request: fields, the request error, and buttons.
 import { Button } from '@mantine/core'
 import type { ReactNode } from 'react'
 import { ErrorNotice } from '../ErrorNotice.tsx'
-import type { FormState, Send } from './useFormState.ts'
+import type { FormState, SubmitHandler } from './useFormState.ts'
 import classes from '../DialogForm.module.css'
 
 interface DialogFormProps<Data> extends Omit<DialogFooterProps, 'isPending'> {
   readonly form: Pick<FormState<object, Data>, 'onSubmit' | 'failure' | 'isPending'>
-  readonly onSubmit: Send<Data>
+  readonly onSubmit: SubmitHandler<Data>
   readonly intro?: ReactNode
   readonly errorTitle?: string
   readonly children: ReactNode

@@ -3,7 +3,7 @@ import { useForm } from '@mantine/form'
 import { useEffect, useRef, useState, type SyntheticEvent } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import { errorData } from '../../api/followStream.ts'
-import { onlyMessages, type FieldErrors, type Validated } from './validation.ts'
+import { pickErrorMessages, type FieldErrors, type Validated } from './validation.ts'
 
 type Name<Values> = keyof Values & string
 type NameOfType<Values, Type> = {
@@ -18,21 +18,22 @@ interface FormOptions<Values> {
   /** Defaults that may arrive later. Each applies until the user changes its field. */
   readonly suggested?: NoInfer<Partial<Values>>
   /**
+   * When to show validation errors:
    * - `always` (default): while the user types.
-   * - `afterSubmit`: the same, starting with the first submit.
-   * - `onSubmit`: only a submit marks fields. An edit unmarks corrected fields and clears `failure`.
+   * - `afterSubmit`: while the user types, but only after the first submit.
+   * - `onSubmit`: only on submit. Editing clears `failure` and the errors of corrected fields.
    */
   readonly showErrors?: 'always' | 'afterSubmit' | 'onSubmit'
   /** Fields that show no validation error while they are empty. */
   readonly quietIfEmpty?: readonly NoInfer<Name<Values>>[]
-  /** Tidies the values on submit, because Enter does not blur the field. */
+  /** Normalizes the values on submit. Blur handlers are not enough, because pressing Enter does not blur the field. */
   readonly normalize?: NoInfer<(values: Values) => Values>
-  /** Assigns a failed request to fields. If it returns null, the error becomes `failure`. */
+  /** Maps a request error to field errors. Return null to show it as the form-level `failure` instead. */
   readonly toFieldErrors?: (error: AppErrorData, values: NoInfer<Values>) => FieldErrors | null
 }
 
 /** The signal aborts when the form unmounts. */
-export type Send<Data> = (data: Data, signal: AbortSignal) => unknown
+export type SubmitHandler<Data> = (data: Data, signal: AbortSignal) => unknown
 
 interface InputProps<Value, Change> {
   readonly value: Value
@@ -56,8 +57,8 @@ export interface FormState<Values, Data = Values> {
   readonly setErrors: (errors: FieldErrors) => void
   readonly setFailure: (failure: AppErrorData | null) => void
   /** Calls `send` if the values are valid. If `send` fails, the values are kept. */
-  readonly submit: (send: Send<Data>) => void
-  readonly onSubmit: (send: Send<Data>) => (event: SyntheticEvent) => void
+  readonly submit: (send: SubmitHandler<Data>) => void
+  readonly onSubmit: (send: SubmitHandler<Data>) => (event: SyntheticEvent) => void
   /** For TextInput, PasswordInput and Textarea. */
   readonly text: <Key extends NameOfType<Values, string>>(
     name: Key,
@@ -103,13 +104,13 @@ export function useFormState<Values extends object>(
   const values = getValues()
   // Mantine validates only on events, but buttons and previews need the result in every render.
   const result = validate(values)
-  const isLive = showErrors === 'always' || (showErrors === 'afterSubmit' && wasSubmitted)
+  const validatesOnChange = showErrors === 'always' || (showErrors === 'afterSubmit' && wasSubmitted)
   const errors = {
     ...filterErrors(
       result.errors,
-      (path) => isLive && !quietIfEmpty.some((name) => name === path && values[name] === ''),
+      (path) => validatesOnChange && !quietIfEmpty.some((name) => name === path && values[name] === ''),
     ),
-    ...onlyMessages(form.errors),
+    ...pickErrorMessages(form.errors),
   }
 
   // Mantine's setFieldValue and getInputProps clone all values on each keystroke, which defeats memoization.
@@ -121,25 +122,25 @@ export function useFormState<Values extends object>(
     })
     if (showErrors !== 'onSubmit') return form.clearErrors()
     const remaining = validate(getValues()).errors
-    form.setErrors((marked) => filterErrors(remaining, (path) => path in marked))
+    form.setErrors((currentErrors) => filterErrors(remaining, (path) => path in currentErrors))
     setFailure(null)
   }
   const setField = (name: string, value: unknown) =>
     set(Object.assign<Partial<Values>, object>({}, { [name]: value }))
   const getProps = <Key extends Name<Values>>(name: Key) => ({ value: values[name], error: errors[name] })
 
-  const submit = async (send: Send<unknown>) => {
+  const submit = async (send: SubmitHandler<unknown>) => {
     if (normalize !== undefined) form.setValues(normalize(getValues()))
     const submitted = getValues()
-    const checked = validate(submitted)
+    const validation = validate(submitted)
     setSubmitted(true)
     setFailure(null)
-    form.setErrors(showErrors === 'onSubmit' ? (checked.errors ?? {}) : {})
-    if (checked.errors !== undefined) return
+    form.setErrors(showErrors === 'onSubmit' ? (validation.errors ?? {}) : {})
+    if (validation.errors !== undefined) return
     request.current = new AbortController()
     form.setSubmitting(true)
     try {
-      await send(checked.data, request.current.signal)
+      await send(validation.data, request.current.signal)
     } catch (thrown) {
       const error = errorData(thrown)
       const fieldErrors = toFieldErrors?.(error, submitted) ?? null

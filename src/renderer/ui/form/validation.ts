@@ -8,7 +8,7 @@ export type Validated<Data> =
   | { readonly data: Data; readonly errors?: undefined }
   | { readonly data?: undefined; readonly errors: FieldErrors }
 
-/** Results of checks that a schema cannot express. Only a string is an error. */
+/** Custom validation results by field. A string is an error message, and any other value means valid. */
 export type Checks = Readonly<Record<string, string | false | null | undefined>>
 
 /**
@@ -21,7 +21,7 @@ export function validate<Data>(
   checks: Checks = {},
 ): Validated<Data> {
   const parsed = schema.safeParse(input)
-  const errors = onlyMessages(checks)
+  const errors = pickErrorMessages(checks)
   for (const { path, message } of parsed.error?.issues ?? [])
     for (let length = 1; length <= path.length; length += 1)
       errors[path.slice(0, length).join('.')] ??= message
@@ -32,13 +32,13 @@ export function validate<Data>(
 export const validIf = <Data>(isValid: boolean, data: Data): Validated<Data> =>
   isValid ? { data } : { errors: {} }
 
-/** Shows a failed request at the field that `AppError.field` names, if it is one of `fields`. */
-export const atFields =
+/** Creates a `toFieldErrors` function that shows a request error next to the affected field, if it is in `fields`. */
+export const mapErrorToFields =
   (...fields: readonly string[]) =>
   ({ field, message }: AppErrorData): FieldErrors | null =>
     field !== undefined && fields.includes(field) ? { [field]: message } : null
 
-export function onlyMessages(errors: Readonly<Record<string, unknown>>): Record<string, string> {
+export function pickErrorMessages(errors: Readonly<Record<string, unknown>>): Record<string, string> {
   return Object.fromEntries(
     Object.entries(errors).filter((entry): entry is [string, string] => typeof entry[1] === 'string'),
   )

@@ -1,13 +1,13 @@
-// Copies highlighted rows as tab-separated text for spreadsheets. The browser does not, because rows use grid layout.
+// Copies selected rows as tab-separated text for spreadsheets. The browser's default does not work with grid layout.
 import type { ClipboardEvent } from 'react'
 import classes from './DataTable.module.css'
 
 export function copyRows(event: ClipboardEvent): void {
   const selection = getSelection()
   if (selection === null || selection.rangeCount === 0) return
-  const marked = selection.getRangeAt(0).cloneContents()
-  const rows = marked.querySelectorAll('tr')
-  const lines = [...(rows.length === 0 ? [marked] : rows)].map((row) =>
+  const selectedContent = selection.getRangeAt(0).cloneContents()
+  const rows = selectedContent.querySelectorAll('tr')
+  const lines = [...(rows.length === 0 ? [selectedContent] : rows)].map((row) =>
     [...row.querySelectorAll(`:is(td, th):not(.${classes.tick})`)].map((cell) => cell.textContent),
   )
   if (lines.every((cells) => cells.length < 2)) return

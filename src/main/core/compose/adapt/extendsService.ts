@@ -3,7 +3,7 @@ import { isMap, isNode, isSeq, Pair, Scalar, type YAMLMap } from 'yaml'
 import { folderOf, foldersOf, joinPath, rebaseService } from './relativePaths.ts'
 import { getMergeTag, resolveMergeTags } from './resetTags.ts'
 import type { RuleContext, AdaptContext } from './ruleContext.ts'
-import { targetOf } from './service/mount.ts'
+import { targetOf } from './service/parseMount.ts'
 import {
   dropKey,
   hasKey,
@@ -91,7 +91,7 @@ function resolveService(
   return node
 }
 
-/** `path` can be any of the stack's files, even one that is not merged. */
+/** Copies a service definition from any of the stack's files, including files that are not merged. */
 function copyService(stack: AdaptContext, path: string, service: string): YAMLMap | null {
   const file = stack.yaml(path)
   if (file === null) return null

@@ -34,14 +34,14 @@ export const engineName = (
   declared: { readonly name?: string; readonly external?: boolean },
 ): string => nonEmpty(declared.name) ?? (declared.external === true ? key : scopedName(stack, key))
 
-/** The namespace label overrides a label of the same name in the file. */
+/** Adds the stack namespace label, replacing any value that the file sets for it. */
 export const withStackLabel = (
   labels: Readonly<Record<string, string>> | undefined,
   stack: string,
 ): Record<string, string> => ({ ...labels, [namespaceLabel]: stack })
 
 /** Like Go's `omitempty` in the CLI: omits the field if it is empty, zero or false. */
-export function unlessEmpty(key: string, value: unknown): Record<string, unknown> {
+export function fieldIfNotEmpty(key: string, value: unknown): Record<string, unknown> {
   const empty =
     value === undefined ||
     value === null ||

@@ -8,7 +8,7 @@ import {
   nonEmpty,
   withStackLabel,
   sortedBy,
-  unlessEmpty,
+  fieldIfNotEmpty,
 } from './convertContext.ts'
 
 const implicitDefault: ComposeNetwork = {}
@@ -22,7 +22,7 @@ const networksOf = (service: ComposeService): readonly string[] => {
   return named.length === 0 ? ['default'] : named
 }
 
-/** A network that is declared but unused is neither created nor required to exist. */
+/** Returns the networks that services use. Networks that are declared but unused are ignored. */
 export function usedNetworks(context: ConvertContext): {
   readonly own: readonly { readonly name: string; readonly body: Json }[]
   readonly external: readonly string[]
@@ -68,7 +68,7 @@ function ipamOf({ ipam }: ComposeNetwork): Json | null {
   return {
     Driver: driver,
     Options: null,
-    Config: pools.length === 0 ? null : pools.map(({ subnet }) => unlessEmpty('Subnet', subnet)),
+    Config: pools.length === 0 ? null : pools.map(({ subnet }) => fieldIfNotEmpty('Subnet', subnet)),
   }
 }
 
@@ -90,8 +90,8 @@ export function convertAttachments(context: ConvertContext, service: ComposeServ
     const aliases = [...(use?.aliases ?? []), ...(isPredefined(target) ? [] : [service.name])]
     attached.push({
       Target: target,
-      ...unlessEmpty('Aliases', aliases),
-      ...unlessEmpty('DriverOpts', use?.driver_opts),
+      ...fieldIfNotEmpty('Aliases', aliases),
+      ...fieldIfNotEmpty('DriverOpts', use?.driver_opts),
     })
   }
   return sortedBy(attached, ({ Target }) => Target)

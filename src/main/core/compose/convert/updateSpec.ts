@@ -88,15 +88,15 @@ export const objectRequest = (live: LiveObject | null, desired: Json): SpecReque
     : { kind: 'update', id: live.ID, version: live.Version.Index, body: desired }
 
 export interface ObjectChange {
-  /** Whether any label differs. Updates are meant only for labels. */
+  /** Whether any label differs. Docker officially supports only label updates. */
   readonly labels: boolean
   /** Whether the data differs, which Docker rejects. Null for secrets, because they cannot be read. */
   readonly data: boolean | null
-  /** Whether the driver or templating differs. Docker accepts this along with the labels. */
+  /** Whether the driver or templating differs. Docker accepts these changes in an update. */
   readonly driver: boolean
 }
 
-/** What `objectRequest` would change. */
+/** Compares a deployed secret or config with its desired spec. */
 export function objectChange(kind: 'secret' | 'config', live: LiveObject, desired: Json): ObjectChange {
   return {
     labels: !sameValue(live.Spec['Labels'] ?? {}, desired['Labels'] ?? {}),
@@ -116,7 +116,7 @@ export function sameValue(a: unknown, b: unknown): boolean {
   return (a ?? null) === (b ?? null)
 }
 
-const sameImage = (live: Json, desired: Json): boolean => labelOf(live) === labelOf(desired)
+const sameImage = (live: Json, desired: Json): boolean => getImageLabel(live) === getImageLabel(desired)
 
 const isJson = (value: unknown): value is Json =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
@@ -126,7 +126,7 @@ const objectAt = (value: Json, key: string): Json => {
 }
 
 /** The image as written in the last deployed file. Empty if the service is not part of a stack. */
-const labelOf = (spec: Json): string => asString(objectAt(spec, 'Labels')[imageLabel])
+const getImageLabel = (spec: Json): string => asString(objectAt(spec, 'Labels')[imageLabel])
 export const imageOf = (spec: Json): string =>
   asString(objectAt(objectAt(spec, 'TaskTemplate'), 'ContainerSpec')['Image'])
 function forceUpdateOf(spec: Json): number {

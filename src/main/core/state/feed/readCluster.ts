@@ -7,7 +7,7 @@ import { runInSlices, type SliceableWork } from '../../jobs/runInSlices.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { emptyClusterState } from '../clusterState.ts'
 import { readClusterInfo } from '../read/info.ts'
-import { retryIfStalled } from '../leaderless.ts'
+import { retryIfStalled } from '../leaderElection.ts'
 import { listNetworks } from '../read/networks.ts'
 import { listNodes } from '../read/nodes.ts'
 import { streamRawServices } from '../read/rawServices.ts'
@@ -38,11 +38,11 @@ export interface SyncDeps {
 
 /** A preview is published if the tasks take longer than this. */
 const PREVIEW_DELAY_MS = 500
-/** Small swarms request tasks up front to save a round trip. In larger ones, that would delay the services. */
+/** Up to this many nodes, tasks are requested early to save a round trip. Larger swarms load services first. */
 const EAGER_TASKS_MAX_NODES = 50
 /** Loading this many tasks is always slow. */
 const LARGE_SWARM_TASKS = 20_000
-/** If a larger share of the services needs its tasks loaded, a partial snapshot saves too little. */
+/** If more than this fraction of services is unstable, load all tasks instead of a partial snapshot. */
 const MAX_UNSTABLE_RATIO = 1 / 4
 /** Tasks are processed in chunks to avoid blocking the event loop. */
 const SERVICES_PER_CHUNK = 500
@@ -57,9 +57,9 @@ export async function readCluster(
   signal: AbortSignal,
 ): Promise<SyncResult> {
   const info = await retryIfStalled((each) => readClusterInfo(engine, each), signal)
-  const early = info.nodes <= EAGER_TASKS_MAX_NODES ? requestAllTasks(engine, signal) : null
+  const earlyTasks = info.nodes <= EAGER_TASKS_MAX_NODES ? requestAllTasks(engine, signal) : null
   // Prevents an unhandled rejection until the promise is awaited below.
-  early?.catch(() => {})
+  earlyTasks?.catch(() => {})
   const [nodes, { services, marks }, networks] = await Promise.all([
     listNodes(engine, signal),
     readServices(engine, signal),
@@ -79,13 +79,13 @@ export async function readCluster(
   }
   const isSlow = services.reduce((sum, { desired }) => sum + desired, 0) > LARGE_SWARM_TASKS
   const suspectTasks =
-    isSlow && early === null && !needsAll() ? await readSuspectTasks(engine, base, signal) : null
+    isSlow && earlyTasks === null && !needsAll() ? await readUnstableServiceTasks(engine, base, signal) : null
   if (suspectTasks !== null) {
     const snapshot = await runInSlices(withAllTasks(base, suspectTasks, now))
     return { snapshot: { ...snapshot, state: { ...snapshot.state, partial: true } }, marks }
   }
   if (isSlow) await publishPreview()
-  const asked = early ?? requestAllTasks(engine, signal)
+  const asked = earlyTasks ?? requestAllTasks(engine, signal)
   const reading = asked.then((items) => tasksByService(items, base.state.services, base.state.nodes))
   reading.catch(() => {})
   const isLate = await Promise.race([
@@ -96,8 +96,8 @@ export async function readCluster(
   return { snapshot: await runInSlices(withAllTasks(base, await reading, now)), marks }
 }
 
-/** Loads the tasks of services for which Docker's counts are not enough. Null if there are too many. */
-async function readSuspectTasks(
+/** Loads tasks only for services whose replica counts may be misleading. Null if there are too many services. */
+async function readUnstableServiceTasks(
   engine: Engine,
   { state: { services, nodes }, exitsOf }: FeedSnapshot,
   signal: AbortSignal,
@@ -127,7 +127,7 @@ function* withAllTasks(
   return { ...snapshot, state: { ...snapshot.state, synced: true } }
 }
 
-/** Each chunk contributes only its own services. */
+/** Merges snapshots that each cover a subset of the services. */
 function mergeChunks(base: FeedSnapshot, chunks: readonly FeedSnapshot[]): FeedSnapshot {
   const services = new Map(base.state.services)
   const taskStates = new Map(base.state.taskStates)

@@ -18,7 +18,10 @@ export interface EvaluationContext {
   readonly now: number
 }
 
-/** Fills in the counts, health and reason. @param tasks the service's full task history */
+/**
+ * Fills in the counts, health and reason.
+ * @param tasks the service's full task history
+ */
 export function evaluateService(
   service: Service,
   tasks: readonly Task[],
@@ -61,7 +64,7 @@ function countJob(service: Service, tasks: readonly Task[], now: number): Servic
   return { ...service, running, overdue: countOverdueJobTasks({ ...service, running }, tasks, now) }
 }
 
-/** Each slot keeps its data in its own volume, on the node that it ran on. */
+/** Finds tasks that moved away from the node that holds their local volume. */
 function findTasksWithoutData({ mode, data }: Service, tasks: readonly Task[]): WithoutData[] {
   if (mode.kind !== 'replicated' || data.localVolumes.length === 0) return []
   const lost = tasks.filter(mayStillRun)
@@ -77,7 +80,7 @@ function findTasksWithoutData({ mode, data }: Service, tasks: readonly Task[]): 
     })
 }
 
-/** A global service gets tasks only on eligible nodes. With no eligible node, it looks as if it were stopped. */
+/** Detects a global service with no eligible node, which would otherwise appear to be stopped. */
 function checkNoEligibleNode(
   { mode, health, constraints }: Service,
   nodes: ReadonlyMap<string, SwarmNode>,
@@ -106,24 +109,24 @@ function countReplicas(service: Service, tasks: readonly Task[], context: Evalua
   const missing = desired - running
   const late = open.filter((slot) => !runs(slot) && isOverdue(slot[1], service, context)).length
   // A slot without a task has been waiting since the last service update.
-  const unseen = Math.max(0, missing - open.filter((slot) => !runs(slot)).length)
-  const isUnseenLate = context.now - Date.parse(service.updatedAt) > START_GRACE_MS
+  const slotsWithoutTask = Math.max(0, missing - open.filter((slot) => !runs(slot)).length)
+  const isTaskCreationOverdue = context.now - Date.parse(service.updatedAt) > START_GRACE_MS
   return {
     ...service,
     running,
     desired,
     completed,
-    overdue: Math.min(missing, late + (isUnseenLate ? unseen : 0)),
+    overdue: Math.min(missing, late + (isTaskCreationOverdue ? slotsWithoutTask : 0)),
   }
 }
 
 const newestFirst = (tasks: readonly Task[]): readonly Task[] =>
   [...tasks].sort((a, b) => b.createdAt.localeCompare(a.createdAt))
 
-/** False for a slot on a down node, because Docker refills it. */
+/** Whether a scale-down removed this slot. False if its node is down, because Docker then replaces the task. */
 const isScaledAway = (tasks: readonly Task[]): boolean => tasks.every(({ state }) => state === 'shutdown')
 
-/** Whether a global service should run on the node of these tasks. */
+/** Whether a global service should still run on the node that these tasks were assigned to. */
 function isNodeWanted(tasks: readonly Task[], { nodes }: EvaluationContext): boolean {
   if (tasks.some(({ phase }) => phase === 'running' || phase === 'starting' || phase === 'pending'))
     return true
@@ -153,15 +156,15 @@ function isOverdue(slotTasks: readonly Task[], service: Service, { now }: Evalua
   const attempts = lastGood < 0 ? slotTasks : slotTasks.slice(0, lastGood)
   const startedAt = Date.parse((attempts.at(-1) ?? newest).createdAt)
   // If the last task ran for a while, the wait started when it exited.
-  const waited = now - (attempts.length === 0 ? Date.parse(newest.since) : startedAt)
-  if (newest.phase === 'pending' && newest.error !== null) return waited > PLACEMENT_GRACE_MS
+  const waitedMs = now - (attempts.length === 0 ? Date.parse(newest.since) : startedAt)
+  if (newest.phase === 'pending' && newest.error !== null) return waitedMs > PLACEMENT_GRACE_MS
   if (attempts.filter(({ phase }) => phase === 'failed' || phase === 'complete').length >= MAX_START_FAILURES)
     return true
-  if (newest.state === 'preparing') return waited > PULL_GRACE_MS
-  return waited > START_GRACE_MS + service.healthCheckMs
+  if (newest.state === 'preparing') return waitedMs > PULL_GRACE_MS
+  return waitedMs > START_GRACE_MS + service.healthCheckMs
 }
 
-/** It is normal for a job to have nothing running between two tasks or during an image pull. */
+/** Counts job tasks that are late to start. Gaps between tasks and image pulls are expected. */
 function countOverdueJobTasks(
   { desired, running, updatedAt }: Service,
   tasks: readonly Task[],

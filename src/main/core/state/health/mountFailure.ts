@@ -1,4 +1,4 @@
-// Explains why a mount failed. Docker passes on the kernel's error as an errno message at the end of its own.
+// Explains why a mount failed. Docker appends the kernel's errno message to its own error message.
 import type { MountOutcome } from '../../../../shared/model/share.ts'
 import { maskMountError } from '../../../../shared/storage/volumeOptions.ts'
 
@@ -111,10 +111,10 @@ const causes: readonly Cause[] = [
 const MOUNT_ERROR =
   /failed to mount local volume|error while mounting volume|VolumeDriver\.Mount|volume driver|populate volume|local volume: mount/i
 
-/** Docker copies the image's files into an empty volume, with their owners and modes. */
+/** Matches the error when Docker populates an empty volume and the server denies chown or chmod. */
 const OWNER_CHANGE_REFUSED = /\bl?ch(?:own|mod)\b.*(?:operation not permitted|permission denied)/i
 
-/** Null if there is no advice beyond the cause. */
+/** Suggests a fix for a mount error. Returns null if there is no specific advice. */
 export function mountRemedy(error: string): string | null {
   const outcome = parseMountFailure(error)?.outcome
   if (outcome === 'not-writable')
@@ -128,7 +128,7 @@ export function mountRemedy(error: string): string | null {
 export function parseMountFailure(error: string): MountFailure | null {
   const volume = /\/volumes\/([^/'"\s]+)\/_data/.exec(error)?.[1] ?? null
   if (volume !== null && OWNER_CHANGE_REFUSED.test(error)) {
-    const cause = 'the server does not let Docker set the owner of the image’s files in it (root_squash)'
+    const cause = 'the NFS server does not let Docker change file ownership in the volume (root_squash)'
     return { outcome: 'not-writable', cause, volume }
   }
   if (!MOUNT_ERROR.test(error)) return null

@@ -1,4 +1,4 @@
-// Health findings about mounted shares. There is one for each server, because all of its shares usually fail together.
+// Reports problems with mounted shares, one finding per file server, because its shares usually fail together.
 import type { HealthReason } from '../../../../shared/model/cluster.ts'
 import { isNearlyFull, usedPercent, type MountedShare } from '../../../../shared/model/share.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
@@ -7,7 +7,7 @@ import type { ClusterState } from '../clusterState.ts'
 type ShareFinding = Pick<HealthReason, 'severity' | 'kind' | 'subject' | 'text' | 'because' | 'remedy'>
 
 const MAX_NAMES = 3
-/** With less than this, writes fail or are about to. */
+/** A share with less free space than this counts as full. */
 const FULL_BELOW_BYTES = 1024 * 1024
 
 export function listNames(names: readonly string[]): string {

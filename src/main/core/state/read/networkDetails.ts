@@ -1,5 +1,5 @@
 // Reads a network's details: its services from the manager, and its containers from each reachable node.
-import { byName } from '../../../../shared/text/byName.ts'
+import { byName } from '../../../../shared/text/naturalSort.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { NetworkDetails } from '../../../../shared/model/network.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
@@ -13,7 +13,7 @@ import { attachedService, parseNetworkDetails } from '../records/networkDetailsR
 
 export type NodeHost = (nodeId: string, signal: AbortSignal) => Promise<Host>
 
-/** A node that takes longer is listed under `unread`. */
+/** Nodes that do not respond within this time are listed in the result's `unread` field. */
 const NODE_TIMEOUT_MS = 8_000
 
 /** The raw Docker object, by id or name. GET /networks/{id}?verbose=true. Errors: `engine.notFound`. */
@@ -67,7 +67,7 @@ export async function readNetworkDetails(
           const found = parseNetworkDetails(onNode).attached.filter(({ id }) => /^[0-9a-f]{64}$/.test(id))
           return { containers: found.map((each) => ({ ...each, nodeId, hostname })), unread: null }
         } catch (error) {
-          // A node knows an overlay network only while it runs a container on it.
+          // Not an error: an overlay network exists on a node only while a container there uses it.
           if (error instanceof AppError && error.code === 'engine.notFound')
             return { containers: [], unread: null }
           const why = limit.aborted
@@ -89,7 +89,7 @@ export async function readNetworkDetails(
   }
 }
 
-/** For work that does not honor the signal itself. */
+/** Rejects when the signal aborts, even if `work` cannot be canceled. */
 function withAbort<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise((resolve, reject) => {
     const stop = (): void => reject(new AppError('timeout', 'The node did not respond in time.'))

@@ -1,5 +1,5 @@
 // Reads services. Their replica counts and health are derived from their tasks.
-import { byName } from '../../../../shared/text/byName.ts'
+import { byName } from '../../../../shared/text/naturalSort.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Service } from '../../../../shared/model/service.ts'
 import { memoize } from '../../../../shared/util/memoize.ts'
@@ -13,7 +13,7 @@ import { normalizeService } from '../records/serviceRecord.ts'
 import { updateExits, noExits, type Exits } from '../health/restarts.ts'
 import { listTasksOf } from './tasksByService.ts'
 
-/** Information that the feed has and Docker's response lacks. */
+/** Restart history and clock from the cluster feed, which Docker's responses do not include. */
 export interface FeedHistory {
   /** Includes tasks that Docker has pruned. */
   exits(serviceId: string): Exits
@@ -55,7 +55,10 @@ export async function getService(
   return evaluateService(service, tasks, { nodes, exits, now: remembered.now() })
 }
 
-/** The raw Docker object. GET /services/ID. @throws as getService */
+/**
+ * The raw Docker object. GET /services/ID.
+ * @throws as getService
+ */
 export async function inspectService(
   engine: Engine,
   reference: string,

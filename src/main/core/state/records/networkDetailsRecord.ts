@@ -61,13 +61,13 @@ const attachedRecord = z.object({
   Spec: z.object({
     Name: text,
     TaskTemplate: z.object({ Networks: attachment }).nullish(),
-    /** The location before API 1.25. */
+    /** Before API 1.25, networks were listed here instead of in TaskTemplate. */
     Networks: attachment,
   }),
   Endpoint: z.object({ VirtualIPs: list(z.object({ NetworkID: text, Addr: text })) }).nullish(),
 })
 
-/** Returns the service if it is attached by id or name. Ingress includes services that publish through it. */
+/** Returns the service if it uses the network. Publishing a routing mesh port counts as using `ingress`. */
 export function attachedService(
   network: { readonly id: string; readonly name: string },
   raw: unknown,

@@ -12,7 +12,10 @@ const objectRecord = z.object({
   Spec: z.object({ Name: text, Labels: labelMap, Data: text, Driver: driver, Templating: driver }),
 })
 
-/** Parses an entry of GET /secrets or /configs. @throws AppError `engine.failed` if it is invalid */
+/**
+ * Parses an entry of GET /secrets or /configs.
+ * @throws AppError `engine.failed` if it is invalid
+ */
 export function normalizeObject(kind: ObjectKind, raw: unknown): Omit<SwarmObject, 'users' | 'rollbacks'> {
   const { ID, CreatedAt, UpdatedAt, Spec } = parseRecord(objectRecord, raw, `a ${kind}`)
   return {
@@ -60,11 +63,14 @@ export interface ObjectUse {
   /** The id of the secret or config. */
   readonly id: string
   readonly user: ObjectUser
-  /** The reference is in the spec that a rollback would restore. */
+  /** True if the reference is in the previous spec, which a rollback would restore. */
   readonly isPreviousSpec: boolean
 }
 
-/** The references in a service's current and previous spec. @param raw an entry of GET /services */
+/**
+ * The references in a service's current and previous spec.
+ * @param raw an entry of GET /services
+ */
 export function objectUses(kind: ObjectKind, raw: unknown): readonly ObjectUse[] {
   const { ID, Spec, PreviousSpec, UpdateStatus } = parseRecord(consumerRecord, raw, 'a service')
   const paused = UpdateStatus?.State === 'paused'
@@ -81,7 +87,7 @@ export function objectUses(kind: ObjectKind, raw: unknown): readonly ObjectUse[]
       isPreviousSpec: spec !== Spec,
     })
     return [
-      // A config without a file is the one that the credential spec names.
+      // Skip config references without a file, which belong to the credential spec.
       ...files.flatMap(({ id, File }) =>
         File ? use(id, { target: File.Name, uid: File.UID, gid: File.GID, mode: File.Mode }) : [],
       ),

@@ -59,14 +59,16 @@ export async function readPinnedVersion(
 ): Promise<string | undefined> {
   const release = String.raw`(\d+\.\d+(?:\.\d+)?)`
   for (const file of [...files, '.tool-versions', 'mise.toml', '.mise.toml']) {
-    const before = files.includes(file) ? `(?:${tool}-|v)?` : String.raw`${tool}[ \t="']+`
-    const found = new RegExp(String.raw`^\s*${before}${release}`, 'm').exec((await read(file)) ?? '')?.[1]
+    const prefixPattern = files.includes(file) ? `(?:${tool}-|v)?` : String.raw`${tool}[ \t="']+`
+    const found = new RegExp(String.raw`^\s*${prefixPattern}${release}`, 'm').exec(
+      (await read(file)) ?? '',
+    )?.[1]
     if (found !== undefined) return found
   }
   return undefined
 }
 
-/** Folders that compiled programs often read at runtime. Copying them is harmless if they are embedded. */
+/** Asset folders that compiled programs often read at runtime. They are copied next to the binary. */
 const runtimeFolders =
   /^(templates?|views|static|public|assets|web|www|migrations|locales?|conf|configs?|configuration)\//
 
@@ -105,15 +107,15 @@ export const aptInstall = (packages: readonly string[]): string =>
 /**
  * Finds the newest version that satisfies a range such as `>=3.9,<3.13`, `^8.2 || ^8.3`, `20.x` or `3.12.4`.
  * If no known version matches, returns the version written in the range.
- * @param known newest first; the first one is the default for an empty range
+ * @param knownVersions newest first; the first one is the default for an empty range
  */
 export function findNewestVersion(
   range: string | null | undefined,
-  known: readonly [string, ...string[]],
+  knownVersions: readonly [string, ...string[]],
 ): string {
-  const depth = known[0].split('.').length
+  const depth = knownVersions[0].split('.').length
   const alternatives = (range ?? '').split('|').filter((part) => /\d/.test(part))
-  if (alternatives.length === 0) return known[0]
+  if (alternatives.length === 0) return knownVersions[0]
   const satisfiesRange = (version: string): boolean =>
     alternatives.some((part) =>
       [...part.matchAll(/([<>=^~!]*)\s*v?(\d+(?:\.\d+)*)/g)].every(([, sign = '', bound = '']) => {
@@ -124,22 +126,22 @@ export function findNewestVersion(
         if (sign === '<')
           return order < 0 || (order === 0 && /[1-9]/.test(bound.split('.').slice(depth).join('')))
         if (sign === '<=') return order <= 0
-        const isWide = sign === '^' || (sign.startsWith('~') && bound.split('.').length <= depth)
-        return isWide ? order >= 0 && compare(version, bound, 1) === 0 : order === 0
+        const allowsSameMajor = sign === '^' || (sign.startsWith('~') && bound.split('.').length <= depth)
+        return allowsSameMajor ? order >= 0 && compare(version, bound, 1) === 0 : order === 0
       }),
     )
   return (
-    known.find(satisfiesRange) ??
+    knownVersions.find(satisfiesRange) ??
     /\d+(?:\.\d+)*/
       .exec(alternatives.at(-1) ?? '')?.[0]
       .split('.')
       .slice(0, depth)
       .join('.') ??
-    known[0]
+    knownVersions[0]
   )
 }
 
-/** Compares up to `depth` components, ignoring any that only one version has. */
+/** Compares the first `depth` components of two versions. Components missing from either are ignored. */
 function compare(one: string, other: string, depth: number): number {
   const others = other.split('.').slice(0, depth)
   const difference = one.split('.').map((part, index) => Number(part) - Number(others[index] ?? part))

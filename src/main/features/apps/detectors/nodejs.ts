@@ -77,13 +77,13 @@ const frameworks: readonly Framework[] = [
   { name: 'parcel', title: 'Parcel', pages: 'dist' },
 ]
 
-/** These are not suitable for production. */
+/** Commands that start a development server, which is not suitable for production. */
 const devServerCommands =
   /\b(?:next dev|nuxt dev|nuxi dev|react-scripts start|ng serve|vue-cli-service serve|gatsby develop|astro dev|docusaurus start|webpack(?:-dev-server| serve)|eleventy --serve|vitepress dev)\b|\bvite(?! (?:build|preview))\b|\bparcel(?! build)\b/
 
 const runsFile = /\b(?:node|nodemon|tsx|ts-node|bun|pm2(?:-runtime)?(?: start)?) (?!-)\S/
 
-/** Debian packages that these npm packages need and the slim image lacks. */
+/** Maps npm packages to the Debian packages they need in the slim image. */
 const systemPackages: Readonly<Record<string, readonly string[]>> = {
   '@prisma/client': ['openssl'],
   prisma: ['openssl'],
@@ -155,7 +155,7 @@ export const nodejs: Detect = async (folder, overrides) => {
       ? null
       : await findOutputFolder(member, own.scripts ?? {}, framework)
   const title = framework?.title ?? 'Node.js'
-  const where = [
+  const reasonSuffix = [
     workspace === undefined ? '' : ` in a workspace (${manager.name})`,
     from && `, ${from}`,
   ].join('')
@@ -172,7 +172,7 @@ export const nodejs: Detect = async (folder, overrides) => {
         ...buildSteps,
         ...nginxStage(`--from=build /app/${memberPath}${pages}`, port, 'app'),
       ),
-      because: `package.json that builds static pages into ${memberPath}${pages}${where}`,
+      because: `package.json that builds static pages into ${memberPath}${pages}${reasonSuffix}`,
     }
   }
   const fallback = server ?? { start: `${manager.name} start`, because: 'package.json' }
@@ -193,7 +193,7 @@ export const nodejs: Detect = async (folder, overrides) => {
       `EXPOSE ${port}`,
       cmdInstruction(start),
     ),
-    because: `${fallback.because}${where}`,
+    because: `${fallback.because}${reasonSuffix}`,
   }
 }
 
@@ -204,7 +204,7 @@ export async function addNodeRuntime(folder: AppFolder): Promise<string[]> {
   const { setup } = await detectPackageManager(folder, manifest, false)
   return [
     `COPY --from=node:${version}-slim /usr/local/ /usr/local/`,
-    // The copied yarn is a symlink to a folder that was not copied.
+    // Remove the copied yarn symlinks, whose target does not exist in this image.
     setup === '' ? '' : `RUN rm -f /usr/local/bin/yarn* && ${setup}`,
   ]
 }
@@ -243,14 +243,17 @@ async function findWorkspaceDependencies({ paths, read, place: memberPath }: Wor
     })),
   )
   const seen = new Set([memberPath.slice(0, -1)])
-  const needed = ({ manifest }: (typeof members)[number]): string[] =>
+  const collectDependencies = ({ manifest }: (typeof members)[number]): string[] =>
     Object.keys({ ...manifest.devDependencies, ...manifest.dependencies }).flatMap((name) => {
       const found = members.find((each) => each.manifest.name === name)
       if (found === undefined || seen.has(found.folder)) return []
       seen.add(found.folder)
-      return [...needed(found), ...(found.manifest.scripts?.['build'] === undefined ? [] : [found.folder])]
+      return [
+        ...collectDependencies(found),
+        ...(found.manifest.scripts?.['build'] === undefined ? [] : [found.folder]),
+      ]
     })
-  return members.filter(({ folder }) => `${folder}/` === memberPath).flatMap(needed)
+  return members.filter(({ folder }) => `${folder}/` === memberPath).flatMap(collectDependencies)
 }
 
 /**
@@ -281,7 +284,10 @@ interface PackageManager {
   readonly caches: readonly string[]
 }
 
-/** Detected from the lock file. Avoids Corepack: Node 25 dropped it, and old versions reject current signatures. */
+/**
+ * Detects the package manager from the lock file. Corepack is not used, because Node 25 dropped it and old
+ * versions reject current package signatures.
+ */
 async function detectPackageManager(
   { paths, read }: AppFolder,
   { packageManager = '', pnpm, name = '' }: Manifest,
@@ -325,13 +331,13 @@ async function detectPackageManager(
     // Before Yarn 4, `workspaces focus` needs a plugin.
     const canFocus = !isClassic && Number.parseInt(versionOf('yarn') ?? (hasBundledYarn ? '' : '4'), 10) >= 4
     // Images up to Node.js 25 include Yarn 1, which also launches a release checked into the repository.
-    const classic = hasYarn ? '' : 'npm install -g yarn@1'
+    const classicYarnSetup = hasYarn ? '' : 'npm install -g yarn@1'
     return {
       name: 'yarn',
       lock: yarnLock === null ? '' : 'yarn.lock',
       setup:
         isClassic || hasBundledYarn
-          ? classic
+          ? classicYarnSetup
           : `npm install -g --force @yarnpkg/cli-dist@${versionOf('yarn') ?? '4'}`,
       install,
       installOne: (member) => (canFocus ? `yarn workspaces focus ${member} ${name}`.trimEnd() : install),
@@ -374,7 +380,7 @@ async function findStartCommand(
     (name) =>
       scripts[name] !== undefined &&
       !devServerCommands.test(scripts[name]) &&
-      // For a static site, a start script is only a preview server unless it runs a file.
+      // Ignore a static site's start script, which is usually a preview server, unless it runs a server file.
       (framework?.pages === undefined || runsFile.test(scripts[name])),
   )
   if (script !== undefined) {

@@ -5,7 +5,7 @@ import { previewSettings } from '../../../../shared/model/appPreview.ts'
 import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../../core/actions/tools.ts'
 import { consequence, pluralize, formatList } from '../../../core/actions/consequence.ts'
-import type { PreviewBody } from '../../../core/actions/define.ts'
+import type { PreviewBody } from '../../../core/actions/defineAction.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { RawService, RawSpec } from '../../../core/state/read/rawService.ts'
 import { changeService } from '../../services/index.ts'
@@ -21,7 +21,7 @@ import { readParentApp } from './createPreview.ts'
 
 type ChangePreviews = ActionOf<'app.previews'>
 
-/** Throws `engine.notFound`, or `input.invalid` at `secrets` or `networks` if one does not exist. */
+/** Throws `engine.notFound`, or `input.invalid` if a secret or network does not exist. */
 async function validateSettings(
   engine: Engine,
   action: ChangePreviews,

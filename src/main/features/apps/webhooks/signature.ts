@@ -7,7 +7,7 @@ import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
 import { tokensMatch } from '../../people/index.ts'
 
 const prefix = 'whsec_'
-/** Uses the format that GitLab requires for a signing token. The other secret fields accept any text. */
+/** Uses GitLab's signing token format. GitHub and Gitea accept any string as a secret. */
 export const generateSecret = (): string => `${prefix}${randomBytes(32).toString('base64')}`
 
 const getHeader = (headers: IncomingHttpHeaders, name: string): string => String(headers[name] ?? '')
@@ -34,19 +34,19 @@ export function verifySignature(
   const header = (name: string): string => getHeader(headers, name)
   const hexOf = (signed: Buffer | string): string => createHmac('sha256', secret).update(signed).digest('hex')
   const hex = hexOf(body)
-  const standard = createHmac('sha256', Buffer.from(secret.slice(prefix.length), 'base64'))
+  const standardSignature = createHmac('sha256', Buffer.from(secret.slice(prefix.length), 'base64'))
     .update(`${header('webhook-id')}.${header('webhook-timestamp')}.`)
     .update(body)
     .digest('base64')
   const pairs: ReadonlyArray<readonly [given: string, expected: string]> = [
     [header('x-hub-signature-256').replace(/^sha256=/, ''), hex],
     [header('x-gitea-signature'), hex],
-    // Gitea signs the JSON inside a form, not the form.
+    // For form-encoded webhooks, Gitea signs only the JSON payload.
     [header('x-gitea-signature'), hexOf(extractPayload(body))],
     [header('x-gitlab-token'), secret],
     ...header('webhook-signature')
       .split(' ')
-      .map((given) => [given, `v1,${standard}`] as const),
+      .map((given) => [given, `v1,${standardSignature}`] as const),
   ]
   const signed = pairs.filter(([given]) => given !== '')
   if (signed.length === 0) return 'missing'

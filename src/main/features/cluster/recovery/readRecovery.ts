@@ -1,5 +1,5 @@
 // Assesses a swarm that may have lost quorum by querying each manager directly. It does not need a leader.
-import { byName } from '../../../../shared/text/byName.ts'
+import { byName } from '../../../../shared/text/naturalSort.ts'
 import { AppError, assertNever } from '../../../../shared/errors.ts'
 import { majority } from '../../../../shared/swarm/majority.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
@@ -9,9 +9,9 @@ import type { Engine } from '../../../core/docker/engine.ts'
 import type { NodeLinks } from '../../../core/nodeLinks/nodeLinks.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
 import { describeExpiredCertificate } from '../../../core/state/expiredCertificate.ts'
-import { readMembership, type SwarmMembership } from '../../../core/docker/membership.ts'
+import { readMembership, type SwarmMembership } from '../../../core/docker/swarmMembership.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
-import type { ClusterTools } from '../tools.ts'
+import type { ClusterTools } from '../clusterTools.ts'
 import { type ProbedManager, isUp, type ConnectedNodeState } from './recoveryContext.ts'
 import { recoverySteps } from './recoverySteps.ts'
 
@@ -23,7 +23,7 @@ export interface RecoveryDeps {
   readonly backups: Pick<ClusterTools['backups'], 'list'>
 }
 
-/** A swarm with a leader responds immediately. */
+/** Short, because a swarm that has a leader responds immediately. */
 const QUORUM_TIMEOUT_MS = 8000
 
 /**
@@ -42,12 +42,12 @@ export async function readRecovery(deps: RecoveryDeps, signal: AbortSignal): Pro
   const probed = await Promise.all(
     others.map((each) => probeManager(nodeLinks, connection.id, each, swarmId, signal)),
   )
-  const seen = nodeLinks.known(connection.id).find((each) => isSelf(each, membership))
-  const connectedState = connectedAs(membership, seen)
+  const lastKnownNode = nodeLinks.known(connection.id).find((each) => isSelf(each, membership))
+  const connectedState = getConnectedNodeState(membership, lastKnownNode)
   const managers = [
     ...(connectedState === 'outside'
       ? []
-      : [describeConnectedManager(membership, seen?.nodeId ?? '', connectedState, nodes !== null)]),
+      : [describeConnectedManager(membership, lastKnownNode?.nodeId ?? '', connectedState, nodes !== null)]),
     ...probed,
   ]
   const backup = await newestBackup(deps, swarmId)
@@ -122,7 +122,7 @@ async function nodesOf(
   }
 }
 
-/** A leader that has just lost quorum keeps responding for a few seconds, but already lists who is unreachable. */
+/** Checks quorum from the node list, because a leader keeps responding for a few seconds after losing quorum. */
 function hasMajority(nodes: readonly SwarmNode[]): boolean {
   const managers = nodes.filter(({ manager }) => manager !== null)
   const unreachable = managers.filter(({ manager }) => manager?.reachability === 'unreachable').length
@@ -136,7 +136,7 @@ const hostOf = (address: string): string => address.replace(/:\d+$/, '')
 const addressOf = ({ nodeId, nodeAddress, managers }: SwarmMembership): string =>
   managers.find((each) => each.nodeId === nodeId && nodeId !== null)?.address ?? withPort(nodeAddress)
 
-/** A locked or failed node reports its address but not its node ID. */
+/** Falls back to comparing addresses, because a locked or failed node does not report its ID. */
 const isSelf = (each: KnownNodeEntry, { nodeId, nodeAddress }: SwarmMembership): boolean =>
   nodeId === null ? nodeAddress !== '' && each.address === nodeAddress : each.nodeId === nodeId
 
@@ -156,22 +156,22 @@ function lastKnownManagers(membership: SwarmMembership, known: readonly KnownNod
     found.set(each.nodeId, { nodeId: each.nodeId, name: each.hostname, address: withPort(each.address) })
   }
   for (const { nodeId, address } of membership.managers) {
-    const own = nodeId === membership.nodeId || hostOf(address) === membership.nodeAddress
-    if (own || nodeId === '') continue
+    const isConnectedNode = nodeId === membership.nodeId || hostOf(address) === membership.nodeAddress
+    if (isConnectedNode || nodeId === '') continue
     found.set(nodeId, { nodeId, name: names.get(nodeId) ?? hostOf(address), address })
   }
   return [...found.values()].sort((one, other) => byName(one.name, other.name))
 }
 
-/** @param seen the last recorded state of this node */
-function connectedAs(
+/** @param lastKnownNode the last recorded state of this node */
+function getConnectedNodeState(
   { state, manager, error }: SwarmMembership,
-  seen: KnownNodeEntry | undefined,
+  lastKnownNode: KnownNodeEntry | undefined,
 ): ConnectedNodeState {
   if (state === 'locked') return 'locked'
   if (manager) return 'manager'
-  // The node may never have been seen while its swarm was running. Its role is verified on disk before any change.
-  const wasManager = seen?.manager ?? describeExpiredCertificate(error) !== null
+  // If the role was never recorded, assume that a node with an expired certificate was a manager. It is verified later.
+  const wasManager = lastKnownNode?.manager ?? describeExpiredCertificate(error) !== null
   return (state === 'error' || state === 'pending') && wasManager ? 'broken' : 'outside'
 }
 
@@ -236,7 +236,7 @@ export async function probeManager(
 ): Promise<ProbedManager> {
   const deadline = AbortSignal.any([signal, AbortSignal.timeout(CONNECT_TIMEOUT_MS)])
   try {
-    // This is polled every few seconds, so do not retry a login that was rejected.
+    // This is polled every few seconds, so do not retry credentials that were rejected.
     const host = await links.hostUnlessRefused(connectionId, manager.nodeId, deadline)
     const engine = await host.engine(deadline)
     return { ...manager, ...(await readManagerStatus(engine, swarmId, deadline)) }

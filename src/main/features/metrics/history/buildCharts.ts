@@ -7,12 +7,15 @@ import type { SeriesKey, Measure, Subject } from './series.ts'
 type Series = MetricsHistory['cpu'][number]
 type Row = ReadonlyArray<number | null>
 
-/** More series would be unreadable. The total still includes all of them. */
+/** Limits the lines in a chart to keep it readable. The total still includes the omitted series. */
 const MAX_BREAKDOWN_SERIES = 12
 
 export type Charts = Pick<MetricsHistory, 'times' | 'cpu' | 'memory' | 'disk' | 'network' | 'byNode'>
 
-/** Per-node series are named by node id. @param cores scales task CPU to a percentage of the whole node */
+/**
+ * Per-node series are named by node id.
+ * @param cores scales task CPU to a percentage of the whole node
+ */
 export function buildCharts({ times, lines }: HistoryData, subject: Subject, cores: number): Charts {
   const rows = (
     measure: Measure,
@@ -57,8 +60,8 @@ export function buildCharts({ times, lines }: HistoryData, subject: Subject, cor
 
 /** Sums point by point. A point is null only if it is null in all rows. */
 const sumRows = (rows: readonly Row[]): Row =>
-  (rows[0] ?? []).map((_, at) => {
-    const known = rows.flatMap((row) => row[at] ?? [])
+  (rows[0] ?? []).map((_, index) => {
+    const known = rows.flatMap((row) => row[index] ?? [])
     return known.length === 0 ? null : rounded(known.reduce((sum, value) => sum + value, 0))
   })
 

@@ -1,6 +1,6 @@
 // Runs network tests between nodes, on a schedule and on demand. Only one Swarmdeck process runs the scheduled
 // tests, but every process reports repeated failures in the cluster's health.
-import { byName } from '../../../../shared/text/byName.ts'
+import { byName } from '../../../../shared/text/naturalSort.ts'
 import { isLive } from '../../../../shared/model/connection.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Remedy } from '../../../../shared/model/machineCheck.ts'
@@ -33,7 +33,7 @@ export interface NetworkMonitorDeps {
 }
 
 const POLL_INTERVAL_MS = 5_000
-/** Nodes are busy right after they join or restart. */
+/** Delay before testing after nodes join or restart, when they are still busy. */
 const SETTLE_DELAY_MS = 30_000
 /** A new failure is retested soon to confirm it. */
 const CONFIRM_DELAY_MS = 20_000

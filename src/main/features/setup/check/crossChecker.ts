@@ -8,7 +8,7 @@ import { mtuAt } from '../probe/findings/network.ts'
 import type { Probes } from '../probe/probes.ts'
 import type { ProbeServer } from '../../nodes/index.ts'
 import type { RunSpec } from '../setupDocument.ts'
-import type { ExistingSwarm, Member } from './members.ts'
+import type { ExistingSwarm, Member } from './existingSwarm.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 
 export interface CheckContext {
@@ -25,7 +25,7 @@ export interface CrossCheckerDeps {
   readonly probes: Probes
   readonly log: Log
   readonly host: (machineId: string) => Host
-  /** Reflects the current choices. */
+  /** Returns the servers, roles and addresses that the user has currently chosen. */
   readonly context: () => CheckContext
   /** Resolves to null if the setup creates a new swarm. */
   readonly readExistingSwarm: (signal: AbortSignal) => Promise<ExistingSwarm | null>
@@ -71,7 +71,7 @@ export class CrossChecker {
     return this.#existingSwarm?.addresses ?? []
   }
 
-  /** These replace the server's own findings on the same topic. */
+  /** Returns the cross-server findings, which override the server's own findings on the same topic. */
   findings(machineId: string): readonly Finding[] {
     return this.#findings.get(machineId) ?? []
   }
@@ -96,7 +96,7 @@ export class CrossChecker {
     }
   }
 
-  /** Probes again if roles or addresses changed. A change of address pools only reevaluates the known facts. */
+  /** Retests connectivity if roles or addresses changed. If only address pools changed, just recomputes findings. */
   refresh(checks: readonly MachineCheck[]): void {
     if (this.#probeKey === '') return
     if (this.#probeKey !== toProbeKey(this.#deps.context())) void this.start(checks, DEBOUNCE_MS)

@@ -1,7 +1,6 @@
-// Autolock is turned on last, after all managers have joined. Until then, a restarted manager rejoins
-// automatically, and a first manager that lost quorum to a partial join can force a new cluster. A locked one
-// cannot (moby/moby#36852). The user has not seen the key yet, so the setup stores it encrypted until the
-// setup is deleted or undone.
+// Turns autolock on as the last setup step. Doing so earlier would prevent recovery: a locked manager cannot rejoin
+// automatically after a restart or force a new cluster (moby/moby#36852). The unlock key is stored encrypted until
+// the setup is deleted or undone, because the user has not seen it yet.
 import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import {
@@ -12,8 +11,8 @@ import {
   readUnlockKey,
   waitForMembership,
 } from '../../cluster/index.ts'
-import type { SwarmMembership } from '../../../core/docker/membership.ts'
-import { retryIfStalled, isLeaderless } from '../../../core/state/leaderless.ts'
+import type { SwarmMembership } from '../../../core/docker/swarmMembership.ts'
+import { retryIfStalled, isLeaderless } from '../../../core/state/leaderElection.ts'
 import type { MachineSpec } from '../setupDocument.ts'
 import { identifyLockedSwarm } from './lockedEngine.ts'
 import { managerEngine, managerEngines, runWithTimeout } from './managerEngine.ts'
@@ -52,8 +51,8 @@ const setAutolock = (engine: Engine, isOn: boolean, signal: AbortSignal): Promis
   )
 
 /**
- * Turns autolock off during `work`, because unlocking a restarted manager can break its overlay networking
- * again. This applies only to a new, unused swarm, since turning autolock back on generates a new key.
+ * Turns autolock off during `work`, because unlocking a restarted manager can break its overlay networking.
+ * This applies only to a new, unused swarm, since turning autolock back on generates a new unlock key.
  */
 export async function withoutAutolock<T>(context: RunContext, work: () => Promise<T>): Promise<T> {
   const { signal, spec, mayStopTasks } = context

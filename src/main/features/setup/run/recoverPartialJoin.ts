@@ -1,9 +1,9 @@
-// If the second manager's join is interrupted, the first manager may count it as a Raft member although it has
-// given up. The two then never regain quorum (seen with Docker 20.10), so the first forces a new cluster.
+// Recovers quorum after the second manager's join is interrupted. The first manager may still count it as a Raft
+// member (seen with Docker 20.10), and must then force a new cluster.
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { startNewCluster, waitForLeadership } from '../../cluster/index.ts'
-import { isLeaderless } from '../../../core/state/leaderless.ts'
+import { isLeaderless } from '../../../core/state/leaderElection.ts'
 import type { MachineSpec } from '../setupDocument.ts'
 import { joinedManagers } from './managerEngine.ts'
 import { listNodesWithRetry, removeNode } from './nodeOperations.ts'
@@ -13,7 +13,7 @@ import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 const POLL_INTERVAL_MS = 1000
 
 /**
- * Applies only to the second manager of a new swarm. If the first manager still lists it as a manager, or finds
+ * Applies only to the second manager of a new swarm. If the first manager still lists the second, or finds
  * no leader within the election timeout, this calls POST /swarm/init with ForceNewCluster, which keeps all data.
  * @returns a suffix for the step's result, or an empty string if no recovery was needed
  */

@@ -5,13 +5,13 @@ import type { Outcome, Step } from '../../../core/actions/steps.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
-import { isLeaderless } from '../../../core/state/leaderless.ts'
+import { isLeaderless } from '../../../core/state/leaderElection.ts'
 import type { Repair } from '../../../../shared/model/setup.ts'
 import type { PlannedStep } from '../plan.ts'
 import type { RunSpec, MachineSpec } from '../setupDocument.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 
-/** A run's access to the servers, the existing swarm and the saved connection. */
+/** Dependencies that setup steps use to reach the servers and the swarm. */
 export interface RunTools {
   /** How long to wait for managers to elect a leader, for example after a network outage. */
   readonly electionMs: number
@@ -22,7 +22,7 @@ export interface RunTools {
   readonly gossipMs: number
   /** The connection stays open between steps. */
   host(machineId: string): Host
-  /** Also forces a new login, so that group changes take effect. */
+  /** Records that a fix was applied, and forces a new connection so that group changes take effect. */
   markRepaired(repair: Repair): void
   /** The connected manager of the existing swarm. Throws transport errors and `connection.*`. */
   connectedEngine(signal: AbortSignal): Promise<Engine>
@@ -42,15 +42,15 @@ export interface RunContext {
   readonly spec: RunSpec
   /** Null if the step applies to all servers. */
   readonly machineId: string | null
-  /** Whether a run has started an init or join on this server, and so may have caused its swarm state. */
+  /** Whether this setup has already attempted a swarm init or join on the server. */
   readonly wasStarted: (machineId: string) => boolean
-  /** The value of `wasStarted` for this step's server before the step ran. */
+  /** True if an init or join was already attempted on this step's server. */
   readonly isRetry: boolean
   /** Servers that the user chose to continue without. */
   readonly skippedIds: ReadonlySet<string>
   /** Removes a skipped server from the setup. */
   readonly drop: (machineId: string) => void
-  /** Whether Docker may be restarted on nodes that run tasks. True only until the setup has finished. */
+  /** Whether Docker may be restarted on nodes that run tasks. False once the setup has finished. */
   readonly mayStopTasks: boolean
   /** Aborts when the step times out. For a cancelable step, it also aborts when the user stops the run. */
   readonly signal: AbortSignal

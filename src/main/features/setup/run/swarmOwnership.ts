@@ -2,7 +2,7 @@
 import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { engineRequest } from '../../../core/docker/engineRequest.ts'
-import type { SwarmMembership } from '../../../core/docker/membership.ts'
+import type { SwarmMembership } from '../../../core/docker/swarmMembership.ts'
 import { parseList } from '../../../core/docker/fieldSchemas.ts'
 import { setupLabel } from '../plan.ts'
 import type { RunSpec } from '../setupDocument.ts'
@@ -21,8 +21,8 @@ export function isInTargetSwarm(membership: SwarmMembership, spec: RunSpec): boo
 }
 
 /**
- * True if the server has fully or partially joined this run's swarm. A partial join to another swarm shows in
- * its node ID or known managers. If it has neither, the join has only just started.
+ * Whether it is safe to force the server to leave: it has fully or partially joined this setup's swarm, or its
+ * pending join has no node ID or managers yet.
  */
 export function canForceLeave(membership: SwarmMembership, spec: RunSpec): boolean {
   if (isInTargetSwarm(membership, spec)) return true
@@ -36,7 +36,7 @@ export function canForceLeave(membership: SwarmMembership, spec: RunSpec): boole
 
 /**
  * Docker creates a swarm first and applies its labels and settings shortly after. A power loss in between leaves
- * an empty, unlabeled, single-node swarm. Callers treat it as this run's if the run had started an init there.
+ * an empty, unlabeled, single-node swarm. Callers assume that this run created it if it sent the server an init.
  */
 export async function isPartiallyCreated(
   engine: Engine,

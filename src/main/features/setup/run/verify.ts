@@ -7,8 +7,7 @@ import { overlayOptions } from '../overlayOptions.ts'
 import { testResourceName } from '../plan.ts'
 import type { RunSpec, MachineSpec } from '../setupDocument.ts'
 import { managerEngine } from './managerEngine.ts'
-import { removeOrphanedNodes } from './orphanedNodes.ts'
-import { waitForNodes } from './nodeOperations.ts'
+import { removeNode, waitForNodes } from './nodeOperations.ts'
 import {
   notReadyHint,
   repairOverlayNetworking,
@@ -27,7 +26,7 @@ import {
   type OverlayProbeResult,
 } from '../../nodes/index.ts'
 
-/** A restarted node may miss a heartbeat, and a disconnected one has to find the managers again. */
+/** How long a node may be not ready during the test, to allow for a missed heartbeat or a reconnect. */
 const NOT_READY_GRACE_MS = 8000
 
 /** Limits how many existing nodes take part in the test. */
@@ -97,10 +96,10 @@ function selectTestNodes({ nodeIds }: RunSpec, nodes: readonly SwarmNode[]): Rea
   const schedulable = nodes.filter(
     ({ state, availability }) => state === 'ready' && availability === 'active',
   )
-  const before = schedulable.filter(({ id }) => !own.has(id)).slice(0, MAX_TESTED_MEMBERS)
+  const existingNodes = schedulable.filter(({ id }) => !own.has(id)).slice(0, MAX_TESTED_MEMBERS)
   return new Map(
     schedulable
-      .filter((node) => own.has(node.id) || before.includes(node))
+      .filter((node) => own.has(node.id) || existingNodes.includes(node))
       .map(({ id, hostname }) => [id, hostname]),
   )
 }
@@ -163,15 +162,16 @@ function createReadinessCheck(
   let lastAllReadyAt = Date.now()
   return async () => {
     const nodes = await listNodes(engine, signal)
-    const lost = [...names].flatMap(([id, name]) =>
+    const notReadyNames = [...names].flatMap(([id, name]) =>
       nodes.find((node) => node.id === id)?.state === 'ready' ? [] : [name],
     )
-    if (lost.length === 0) {
+    if (notReadyNames.length === 0) {
       lastAllReadyAt = Date.now()
       return ''
     }
-    if (Date.now() - lastAllReadyAt > NOT_READY_GRACE_MS + tools.electionMs) throw notReadyError(lost)
-    return `; ${lost.join(', ')} ${lost.length === 1 ? 'is' : 'are'} not ready yet`
+    if (Date.now() - lastAllReadyAt > NOT_READY_GRACE_MS + tools.electionMs)
+      throw notReadyError(notReadyNames)
+    return `; ${notReadyNames.join(', ')} ${notReadyNames.length === 1 ? 'is' : 'are'} not ready yet`
   }
 }
 
@@ -190,4 +190,36 @@ export function findIsolatedMachines(
     const own = pairs.filter(({ from, to }) => [from, to].includes(nodeIds[id] ?? ''))
     return id !== first && own.length > 0 && own.every((pair) => !isWorking(pair) && !isMtuProblem(pair))
   })
+}
+
+/**
+ * A join that is interrupted before the certificate is issued leaves an unnamed node that never becomes
+ * ready.
+ */
+function findOrphanedNodes(nodes: readonly SwarmNode[], ours: ReadonlySet<string>): readonly SwarmNode[] {
+  return nodes.filter(
+    ({ id, hostname, engineVersion, state }) =>
+      hostname === '' && engineVersion === '' && state !== 'ready' && !ours.has(id),
+  )
+}
+
+/**
+ * Removes orphaned nodes from a new swarm. In an existing swarm they are only reported, because someone else
+ * may be joining a server right now.
+ * @returns the real nodes, and a note about the orphaned ones (empty if there are none)
+ */
+async function removeOrphanedNodes(
+  context: RunContext,
+  engine: Engine,
+  nodes: readonly SwarmNode[],
+): Promise<{ readonly nodes: readonly SwarmNode[]; readonly note: string }> {
+  const { kind, nodeIds } = context.spec
+  const orphaned = findOrphanedNodes(nodes, new Set(Object.values(nodeIds)))
+  const named = nodes.filter((node) => !orphaned.includes(node))
+  if (orphaned.length === 0) return { nodes: named, note: '' }
+  const count = orphaned.length === 1 ? '1 unnamed node' : `${orphaned.length} unnamed nodes`
+  if (kind === 'join') return { nodes: named, note: `. The swarm lists ${count} left by an interrupted join` }
+  context.report(`Removing ${count} left by an interrupted join`)
+  for (const { id } of orphaned) await removeNode(engine, id, context.signal)
+  return { nodes: named, note: `. Removed ${count} left by an interrupted join` }
 }

@@ -28,7 +28,7 @@ export interface PathStat {
   readonly bytes: number
 }
 
-/** HEAD /containers/{id}/archive, following links. Errors: `engine.notFound`, also for tmpfs and /proc. */
+/** HEAD /containers/{id}/archive, resolving symlinks. Errors: `engine.notFound`, also for tmpfs and /proc. */
 export async function statPath(
   container: TaskContainer,
   path: string,
@@ -90,13 +90,13 @@ export async function listArchive(
   path: string,
   signal: AbortSignal,
 ): Promise<Omit<Listing, 'hasShell'>> {
-  const { kind, path: real } = await statPath(container, path, signal)
+  const { kind, path: resolvedPath } = await statPath(container, path, signal)
   if (kind !== 'folder') throw new AppError('engine.invalid', `${path} in ${container.name} is not a folder.`)
-  const archive = await readArchive(container, real, signal)
+  const archive = await readArchive(container, resolvedPath, signal)
   const tar = extract()
   const deadline = Date.now() + LIST_TIMEOUT_MS
-  let read = 0
-  archive.on('data', (chunk: Buffer) => (read += chunk.length))
+  let bytesRead = 0
+  archive.on('data', (chunk: Buffer) => (bytesRead += chunk.length))
   archive.on('error', (error) => tar.destroy(error))
   archive.pipe(tar)
   const files = new Map<string, ListedFile>()
@@ -105,12 +105,12 @@ export async function listArchive(
   for await (const entry of tar) {
     const segments = entry.header.name.split('/').filter((part) => part !== '' && part !== '.')
     // Entries are prefixed with the folder's name, except in the root folder.
-    const relative = real === '/' ? segments : segments.slice(1)
-    const [name, ...deeper] = relative
+    const relative = resolvedPath === '/' ? segments : segments.slice(1)
+    const [name, ...nestedSegments] = relative
     if (name === undefined) self = fileOf('.', entry.header)
-    else if (deeper.length === 0) files.set(name, fileOf(name, entry.header))
+    else if (nestedSegments.length === 0) files.set(name, fileOf(name, entry.header))
     entry.resume()
-    if (read > MAX_ARCHIVE_BYTES || Date.now() > deadline) {
+    if (bytesRead > MAX_ARCHIVE_BYTES || Date.now() > deadline) {
       isTruncated = true
       break
     }
@@ -125,11 +125,11 @@ export async function listArchive(
   }
 }
 
-/** Any further links are treated as files, because long lists of links usually point to executables. */
+/** Symlinks beyond this limit are assumed to point to files, as they usually do in folders such as /bin. */
 const MAX_RESOLVED_LINKS = 200
 const LINK_CONCURRENCY = 5
 
-/** Checks which links point to a folder, because the archive does not include that. */
+/** Checks which symlinks point to a folder, because the archive does not give the type of a symlink's target. */
 async function resolveLinks(
   container: TaskContainer,
   folder: string,

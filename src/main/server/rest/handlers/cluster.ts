@@ -4,7 +4,7 @@ import { action } from '../../../../shared/actions/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import { joinRole } from '../../../../shared/model/swarm.ts'
 import { asAppError } from '../../../../shared/rpc/dispatch.ts'
-import { actionFields } from '../mappings.ts'
+import { actionFields } from '../routeMappings.ts'
 import { operationQuery, runAction } from '../operation.ts'
 import { connectionQuery, parseInput, parseQuery, resolveConnection } from '../request.ts'
 import { data } from '../response.ts'
@@ -69,7 +69,7 @@ export const rotateJoinToken: Handler = {
   },
 }
 
-/** The contract validates the values. */
+/** The query values are validated later, by the contract's input schema. */
 const eventsQuery = connectionQuery
   .extend({ name: z.string(), since: z.string(), limit: z.string().transform(Number) })
   .partial()

@@ -21,7 +21,7 @@ export const create: Handler = {
   },
 }
 
-/** The body is the draft, so an error at `draft.name` is reported at `name`. */
+/** Removes the `draft.` prefix from an error's field name, because the REST body has no `draft` wrapper. */
 function toRestError(error: unknown): unknown {
   if (!(error instanceof AppError) || error.field === undefined) return error
   return atField(error, error.field.replace(/^(?:action\.)?draft\./, ''))
@@ -55,7 +55,7 @@ export const logs: Handler = {
   },
 }
 
-/** The contract checks the range. */
+/** Parses the `tail` parameter. Its range is validated later by the contract. */
 function parseTail(text: string): 'all' | number {
   if (text === 'all') return text
   if (/^-?\d+$/.test(text)) return Number(text)

@@ -13,7 +13,7 @@ import { formatList } from '../../../ui/format.ts'
 import { Panel } from '../../../ui/Panel.tsx'
 import { StatusLabel } from '../../../ui/StatusLabel.tsx'
 import classes from './NewApp.module.css'
-import type { Edits } from './newApp.ts'
+import type { Edits } from './newAppForm.ts'
 
 export interface DomainPanelProps {
   readonly domain: string
@@ -26,7 +26,11 @@ export interface DomainPanelProps {
   readonly onChange: (changes: Partial<Edits>) => void
 }
 
-const plain = { autoComplete: 'off', spellCheck: false, classNames: { input: classes.mono ?? '' } } as const
+const monoInputProps = {
+  autoComplete: 'off',
+  spellCheck: false,
+  classNames: { input: classes.mono ?? '' },
+} as const
 
 export function DomainPanel({ domain, traefik, proxy, edits, errors, onChange }: DomainPanelProps) {
   const { nodes } = useCluster()
@@ -37,7 +41,7 @@ export function DomainPanel({ domain, traefik, proxy, edits, errors, onChange }:
       <div className={classes.fields}>
         <div className={classes.domain}>
           <TextInput
-            {...plain}
+            {...monoInputProps}
             label="Domain"
             placeholder="none (use a published port)"
             value={domain}
@@ -45,7 +49,7 @@ export function DomainPanel({ domain, traefik, proxy, edits, errors, onChange }:
             error={errors['address']}
           />
           <TextInput
-            {...plain}
+            {...monoInputProps}
             label="Path"
             placeholder="/"
             value={edits.path ?? ''}
@@ -103,7 +107,7 @@ export function DomainPanel({ domain, traefik, proxy, edits, errors, onChange }:
             />
             <Switch
               label="Staging certificate"
-              description="For testing only, because browsers do not trust it. Let’s Encrypt limits failed requests for real certificates."
+              description="For testing only: browsers do not trust staging certificates. Use one to check your setup without reaching the Let’s Encrypt rate limits."
               checked={proxy.staging}
               onChange={(event) =>
                 onChange({ proxy: { ...edits.proxy, staging: event.currentTarget.checked } })
@@ -160,7 +164,7 @@ export function DnsLine({ domain, entry }: { readonly domain: string; readonly e
       </div>
       <p className={classes.faint}>
         {dns.addresses.length === 0
-          ? 'You can continue now. The certificate is issued once this record, or one with your public address, exists.'
+          ? 'You can continue now. To get a certificate, create the DNS record above, using your public IP address if it is different.'
           : 'This is fine behind a router or load balancer that forwards ports 80 and 443. Otherwise, use the record above.'}
       </p>
     </div>

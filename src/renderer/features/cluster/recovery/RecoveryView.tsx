@@ -12,8 +12,8 @@ import { Panel } from '../../../ui/Panel.tsx'
 import { QuorumDiagram } from '../../../ui/QuorumDiagram.tsx'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import typography from '../../../ui/typography.module.css'
-import { stripCommonPrefix } from '../../overview/shortNames.ts'
-import { hostOf } from './advertise.ts'
+import { stripCommonPrefix } from '../../overview/shortHostnames.ts'
+import { hostOf } from './advertiseAddress.ts'
 import { ManagerList } from './ManagerList.tsx'
 import type { ProblemPageProps } from './NoSwarmPage.tsx'
 import { isUp, describeQuorum } from './managerStatus.ts'
@@ -146,5 +146,5 @@ function Managers({
   )
 }
 
-/** Some managers have no known node ID. */
+/** Includes the address, because some managers have no known node ID. */
 const keyOf = ({ nodeId, address }: ManagerDiagnosis): string => `${nodeId} ${address}`

@@ -40,8 +40,8 @@ export function ConnectNodesButton({
   )
 }
 
-/** Shown if ready nodes have no metrics, usually for lack of a trusted host key or credentials. Ignores down nodes. */
-export function ConnectMissingNodes({
+/** A button shown if any ready node has no metrics, usually because its host key or credentials are missing. */
+export function ConnectMissingNodesButton({
   connectionId,
   size,
 }: Pick<ConnectNodesButtonProps, 'connectionId' | 'size'>) {

@@ -1,4 +1,4 @@
-// Builds the rows of the Connect nodes dialog and reads their login forms.
+// Builds the rows of the Connect nodes dialog and reads their credential forms.
 import type { AppErrorData, ErrorCode } from '../../../../shared/errors.ts'
 import type { Connection, SshHop } from '../../../../shared/model/connection.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
@@ -24,7 +24,7 @@ export interface ConnectRow {
   readonly login: LoginChoice
 }
 
-/** The node responded, but the login failed. */
+/** Error codes for a node that responded but could not be logged in to. */
 const authErrorCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'ssh.authFailed',
   'ssh.agentMissing',
@@ -39,7 +39,7 @@ export const isReady = ({ state }: NodeLink): boolean => state.state === 'ready'
 export const isInProgress = ({ state }: NodeLink): boolean =>
   state.state === 'testing' || state.state === 'asking'
 
-/** @param loginError why the last submitted login was not saved */
+/** @param loginError why the last submitted credentials were not saved */
 export function toConnectRow(
   link: NodeLink,
   node: SwarmNode | undefined,
@@ -89,7 +89,7 @@ function suggestLogin(error: AppErrorData | null, address: string): LoginChoice 
   return error !== null && authErrorCodes.has(error.code) && !needsUserInput(error) ? 'shared' : 'connection'
 }
 
-/** Keeps the cluster's user but defaults to a password, because the cluster's credentials were rejected. */
+/** Defaults to the cluster's SSH username with password authentication, for nodes that rejected the cluster's credentials. */
 export function defaultLogin(connection: Connection | null): HopForm {
   const { endpoint } = connection ?? {}
   return { ...emptyHop(), auth: 'password', user: endpoint?.kind === 'ssh' ? endpoint.user : '' }
@@ -97,14 +97,14 @@ export function defaultLogin(connection: Connection | null): HopForm {
 
 /** Uses the node's saved SSH settings, or else the defaults with the node's address. */
 export function nodeLogin({ link: { own }, address }: ConnectRow, defaults: HopForm): HopForm {
-  const before = own === null ? null : formOf({ name: '', readOnly: false, endpoint: own })
-  return before?.kind === 'ssh' ? before.target : { ...defaults, host: address }
+  const savedForm = own === null ? null : formOf({ name: '', readOnly: false, endpoint: own })
+  return savedForm?.kind === 'ssh' ? savedForm.target : { ...defaults, host: address }
 }
 
 export function readLogin(hop: HopForm): { readonly login: SshHop } | { readonly errors: FieldErrors } {
-  const read = readForm({ ...emptyForm(), name: 'node', target: hop })
-  if ('errors' in read) return read
-  const { endpoint } = read.draft
+  const parsed = readForm({ ...emptyForm(), name: 'node', target: hop })
+  if ('errors' in parsed) return parsed
+  const { endpoint } = parsed.draft
   if (endpoint.kind !== 'ssh') return { errors: {} }
   const { host, port, user, auth } = endpoint
   return { login: { host, port, user, auth } }

@@ -3,13 +3,15 @@ import { Button, Select } from '@mantine/core'
 import { IconRefresh } from '@tabler/icons-react'
 import { useCallback, useMemo, useState } from 'react'
 import {
-  networkIntervals,
+  type NetworkRun,
   type NetworkState,
   type NetworkTest,
+  type OverlayTest as Latest,
+  networkIntervals,
 } from '../../../../shared/model/networkTest.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
-import { useConnectionId } from '../../../api/cluster.ts'
-import { useLatest } from '../../../api/useLatest.ts'
+import { useClusterSelect, useConnectionId } from '../../../api/cluster.ts'
+import { useLatestStreamItem } from '../../../api/useLatestStreamItem.ts'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../../ui/EmptyState.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
@@ -19,13 +21,12 @@ import { Panel } from '../../../ui/Panel.tsx'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
 import typography from '../../../ui/typography.module.css'
+import { ActionButton } from '../../actions/ActionButton.tsx'
 import { useBlocked } from '../../actions/useBlocked.ts'
 import { notifyError } from '../../connections/notifyError.ts'
 import { AffectedServices } from './AffectedServices.tsx'
-import { EarlierTests } from './EarlierTests.tsx'
-import { cellsOf, pairOf, ports, shownNodes, summarizeTest } from './networkMatrix.ts'
+import { cellsOf, describeRun, pairOf, ports, shownNodes, summarizeTest } from './networkMatrix.ts'
 import { NodesTabs } from './NodesTabs.tsx'
-import { OverlayTest } from './OverlayTest.tsx'
 import { NodePairDetails } from './NodePairDetails.tsx'
 import { ConnectivityGrid, Square } from './ConnectivityGrid.tsx'
 import classes from './NetworkTest.module.css'
@@ -33,7 +34,7 @@ import classes from './NetworkTest.module.css'
 export function NetworkTestPage() {
   const client = useClient()
   const connectionId = useConnectionId()
-  const { value: state, error } = useLatest(
+  const { value: state, error } = useLatestStreamItem(
     useCallback(
       (signal: AbortSignal) => client.nodes.watchNetwork({ connectionId }, { signal }),
       [client, connectionId],
@@ -119,13 +120,44 @@ interface ResultProps {
   readonly test: NetworkTest
 }
 
+const MAX_HISTORY_ROWS = 10
+
+/** Network test history, newest first. Consecutive tests with the same result share a row. */
+function NetworkTestHistory({ runs }: { readonly runs: readonly NetworkRun[] }) {
+  const total = runs.reduce((sum, { tests }) => sum + tests, 0)
+  const failed = runs.reduce((sum, { tests, broken }) => sum + (broken.length > 0 ? tests : 0), 0)
+  return (
+    <Panel
+      title="Earlier tests"
+      count={`${formatCount(total)} in 30 d, ${failed === 0 ? 'none' : formatCount(failed)} with problems`}
+      flush
+    >
+      <ul className={classes.list}>
+        {runs.slice(0, MAX_HISTORY_ROWS).map((run) => (
+          <li key={run.since}>
+            <StatusGlyph
+              status={run.broken.length > 0 ? 'bad' : run.directions === 0 ? 'idle' : 'done'}
+              size={14}
+            />
+            <span>{describeRun(run)}</span>
+            <span className={typography.note}>
+              {run.tests > 1 && `${formatPlural(run.tests, 'test')}, `}
+              <RelativeTime at={run.until} suffix="ago" />
+            </span>
+          </li>
+        ))}
+      </ul>
+    </Panel>
+  )
+}
+
 function Result({ state, test }: ResultProps) {
   const cells = useMemo(() => cellsOf(test), [test])
   const ids = useMemo(() => shownNodes(test), [test])
-  const worst = test.broken[0] === undefined ? null : pairOf(test.broken[0])
+  const firstBrokenPair = test.broken[0] === undefined ? null : pairOf(test.broken[0])
   // Null means that the user cleared the selection.
   const [chosen, setChosen] = useState<string | null>()
-  const selected = chosen === undefined ? worst : chosen
+  const selected = chosen === undefined ? firstBrokenPair : chosen
   const cell = selected === null ? undefined : cells.get(selected)
   const names = useMemo(() => new Map(test.nodes.map(({ id, name }) => [id, name])), [test])
   const notes = useMemo(
@@ -181,19 +213,19 @@ function Result({ state, test }: ResultProps) {
             )}
             {testedPorts.length === 1 && <span>“Test again” tries all ports.</span>}
           </p>
-          <Untested test={test} />
+          <UntestedNodes test={test} />
         </Panel>
         {cell !== undefined && <NodePairDetails key={selected} cell={cell} test={test} names={names} />}
       </div>
       <div className={classes.columns} data-aside={test.broken.length > 0 || undefined}>
         {test.broken.length > 0 && <AffectedServices broken={test.broken} names={names} />}
-        <EarlierTests runs={state.earlier} />
+        <NetworkTestHistory runs={state.earlier} />
       </div>
     </>
   )
 }
 
-function Untested({ test }: { readonly test: NetworkTest }) {
+function UntestedNodes({ test }: { readonly test: NetworkTest }) {
   const skipped = test.nodes.filter(({ untested }) => untested !== '')
   if (skipped.length === 0) return null
   return (
@@ -205,5 +237,30 @@ function Untested({ test }: { readonly test: NetworkTest }) {
       ))}
       {skipped.length > 5 && <li>{formatCount(skipped.length - 5)} more were not tested.</li>}
     </ul>
+  )
+}
+
+/** The latest overlay test result and the button that starts a new test. */
+function OverlayTest({ latest }: { readonly latest: Latest | null }) {
+  const isDemo = useClusterSelect((state) => state.connection.demo)
+  return (
+    <span className={classes.overlay}>
+      {latest !== null && (
+        <span className={typography.note}>
+          <StatusGlyph status={latest.broken.length === 0 ? 'ok' : 'bad'} size={13} />{' '}
+          {latest.broken.length === 0
+            ? 'Overlay works'
+            : `Overlay fails in ${latest.broken.length} of ${latest.ways} directions`}
+          , <RelativeTime at={latest.at} suffix="ago" />
+        </span>
+      )}
+      <ActionButton
+        size="xs"
+        action={{ kind: 'cluster.testOverlay' }}
+        disabledReason={isDemo ? 'Not available in the demo, because its containers are simulated' : null}
+      >
+        Test overlay…
+      </ActionButton>
+    </span>
   )
 }

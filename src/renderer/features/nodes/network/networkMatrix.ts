@@ -10,7 +10,7 @@ import {
 import { formatCount, formatList } from '../../../ui/format.ts'
 import type { CellState, PairCell } from './ConnectivityGrid.tsx'
 
-/** In the order of a cell's squares. */
+/** The tested ports, in the order in which each matrix cell displays them. */
 export const ports: readonly {
   readonly port: ReachPort
   readonly label: string
@@ -52,7 +52,7 @@ export function shownNodes({ nodes, broken }: NetworkTest): readonly string[] {
 
 export function cellsOf(test: NetworkTest): ReadonlyMap<string, PairCell> {
   const { nodes, latencies, broken } = test
-  const brokenBy = Map.groupBy(broken, pairOf)
+  const brokenByPair = Map.groupBy(broken, pairOf)
   const ids = new Set(shownNodes(test))
   const shown = [...nodes.entries()].filter(([, { id }]) => ids.has(id))
   return new Map(
@@ -61,7 +61,7 @@ export function cellsOf(test: NetworkTest): ReadonlyMap<string, PairCell> {
         if (row === column) return []
         const pair = { from: from.id, to: to.id }
         const tested = portsBetween(test, row, column)
-        const blocked = brokenBy.get(pairOf(pair)) ?? []
+        const blocked = brokenByPair.get(pairOf(pair)) ?? []
         const isUntested = from.untested !== '' || to.untested !== ''
         const state = stateOf(tested, blocked.length > 0, isUntested)
         const latency = latencies[row * nodes.length + column] ?? null
@@ -93,7 +93,7 @@ function textOf(state: CellState, blocked: readonly BrokenRoute[], latency: numb
 
 export interface TestSummary {
   readonly lead: string
-  /** The first few broken directions. */
+  /** The first few routes that failed the test. */
   readonly broken: readonly BrokenRoute[]
   readonly rest: string
 }

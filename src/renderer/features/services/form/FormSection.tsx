@@ -12,17 +12,17 @@ export interface FormSectionProps {
   readonly fields: readonly string[]
   /** Shown at the right end of the header. */
   readonly action?: ReactNode
-  /** Whether the section starts expanded when editing. For a new service, all sections do. */
+  /** Whether the section starts expanded on the edit page. On the create page, all sections start expanded. */
   readonly isOpen?: boolean
   readonly children: ReactNode
 }
 
 export function FormSection({ title, summary, fields, action, isOpen = false, children }: FormSectionProps) {
-  const frame = useFormPage()
-  const { isNew, query, invalidPaths } = frame
+  const pageState = useFormPage()
+  const { isNew, query, invalidPaths } = pageState
   const id = useId()
   const [open, setOpen] = useState(isNew || isOpen)
-  const changes = fields.flatMap((field) => getFieldChanges(frame, field))
+  const changes = fields.flatMap((field) => getFieldChanges(pageState, field))
   const needsAttention =
     changes.some(([, { conflict }]) => conflict !== null) ||
     invalidPaths.some((path) => fields.some((field) => isWithin(path, field)))
@@ -47,7 +47,9 @@ export function FormSection({ title, summary, fields, action, isOpen = false, ch
       {isShown && (
         <div className={classes.body} data-setting={titleMatches || undefined}>
           {/* If the title matches the search, show the whole section. */}
-          <FormPageContext value={titleMatches ? { ...frame, query: '' } : frame}>{children}</FormPageContext>
+          <FormPageContext value={titleMatches ? { ...pageState, query: '' } : pageState}>
+            {children}
+          </FormPageContext>
         </div>
       )}
     </section>

@@ -14,7 +14,6 @@ import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
 import { AddButton } from '../../../ui/AddButton.tsx'
 import { formatPlural } from '../../../ui/format.ts'
 import typography from '../../../ui/typography.module.css'
-import { parseEnvFile } from './parseEnvFile.ts'
 import { PreviousValue } from './FieldRow.tsx'
 import { matchesQuery, getFieldChanges, useFormPage } from './formPageContext.ts'
 import { FormSection } from './FormSection.tsx'
@@ -41,8 +40,8 @@ export function EnvironmentSection({ form }: SectionProps) {
           onPaste={(variables) => {
             const pasted = new Map(variables)
             const updated = pairs.map((pair) => ({ ...pair, value: pasted.get(pair.key) ?? pair.value }))
-            const others = [...pasted].filter(([name]) => !pairs.some(({ key }) => key === name))
-            change([...updated, ...others.map(([key, value]) => ({ key, value }))])
+            const newVariables = [...pasted].filter(([name]) => !pairs.some(({ key }) => key === name))
+            change([...updated, ...newVariables.map(([key, value]) => ({ key, value }))])
           }}
         />
       </PairRows>
@@ -95,12 +94,12 @@ function PasteVariables({
 
 export function LabelsSection({ form }: SectionProps) {
   const { labels, containerLabels } = form.values
-  const all = labels.length + containerLabels.length
+  const labelCount = labels.length + containerLabels.length
   return (
     <FormSection
       title="Labels"
       fields={['labels', 'containerLabels']}
-      summary={all === 0 ? 'none' : formatPlural(all, 'label')}
+      summary={labelCount === 0 ? 'none' : formatPlural(labelCount, 'label')}
     >
       <h3 className={classes.sub}>Service labels</h3>
       <PairRows
@@ -133,7 +132,7 @@ export interface PairRowsProps extends SectionProps {
   readonly children?: React.ReactNode
 }
 
-/** Masking is decided on the first render, so the input type never changes while the user is typing. */
+/** Masks values that look like secrets. Checks only on the first render, so typing never changes the input type. */
 function ExistingValueInput(
   props: Pick<TextInputProps, 'readOnly' | 'error' | 'autoComplete' | 'onChange'> & {
     readonly 'aria-label': string
@@ -150,7 +149,7 @@ function ExistingValueInput(
   )
 }
 
-/** Labels that a stack or Swarmdeck manages are read-only. Returns null for editable labels. */
+/** Returns a note for read-only labels, which a stack or Swarmdeck manages. Returns null for editable labels. */
 const getOwnerNote = (label: string): string | null => {
   if (label.startsWith('com.docker.stack.')) return 'set by its stack'
   return label.startsWith('swarmdeck.') ? 'set by Swarmdeck' : null
@@ -165,7 +164,7 @@ const withWordBreaks = (name: string) =>
     </Fragment>
   ))
 
-/** Further pairs are collapsed unless they have been edited. */
+/** Pairs beyond this limit are collapsed unless they have been edited. */
 const MAX_VISIBLE_PAIRS = 8
 
 /** Existing keys cannot be renamed. Removed pairs stay visible with an undo button. */
@@ -178,11 +177,11 @@ export function PairRows({
   onChange,
   children,
 }: PairRowsProps) {
-  const frame = useFormPage()
-  const { query, marks } = frame
+  const pageState = useFormPage()
+  const { query, marks } = pageState
   const [showAll, setShowAll] = useState(false)
   const replace = (index: number, change: Partial<PairValues>): void =>
-    onChange(pairs.map((pair, at) => (at === index ? { ...pair, ...change } : pair)))
+    onChange(pairs.map((pair, position) => (position === index ? { ...pair, ...change } : pair)))
   const isCollapsed = (pair: PairValues, index: number): boolean =>
     !showAll &&
     query === '' &&
@@ -191,7 +190,7 @@ export function PairRows({
     index >= MAX_VISIBLE_PAIRS &&
     !marks.has(`${field}.${pair.key}`)
   const collapsedCount = pairs.filter(isCollapsed).length
-  const removed = getFieldChanges(frame, field)
+  const removed = getFieldChanges(pageState, field)
     .map(([path, mark]) => ({ key: path.slice(field.length + 1), mark }))
     .filter(({ key }) => key !== '' && !pairs.some((pair) => pair.key === key))
   return (
@@ -253,7 +252,7 @@ export function PairRows({
               {ownerNote === null ? (
                 <ActionIcon
                   aria-label={`Remove ${noun} ${key === '' ? index + 1 : key}`}
-                  onClick={() => onChange(pairs.filter((_, at) => at !== index))}
+                  onClick={() => onChange(pairs.filter((_, position) => position !== index))}
                 >
                   <IconTrash size={16} stroke={1.6} aria-hidden />
                 </ActionIcon>
@@ -285,4 +284,20 @@ export function PairRows({
       </div>
     </div>
   )
+}
+
+/** Supports `export`, comments and quotes, but not interpolation. For duplicate names, the last value wins. */
+function parseEnvFile(text: string): ReadonlyArray<readonly [name: string, value: string]> {
+  const found = text.split(/\r?\n/).flatMap((line) => {
+    const [, name, rest] = /^\s*(?:export\s+)?([^\s=#]+)\s*=\s*(.*?)\s*$/.exec(line) ?? []
+    return name === undefined || rest === undefined ? [] : [[name, valueOf(rest)] as const]
+  })
+  return [...new Map(found)]
+}
+
+function valueOf(text: string): string {
+  const [, single, double] = /^(?:'([^']*)'|"((?:[^"\\]|\\.)*)")\s*(?:#.*)?$/.exec(text) ?? []
+  if (single !== undefined) return single
+  if (double !== undefined) return double.replaceAll('\\n', '\n').replaceAll(/\\(.)/g, '$1')
+  return text.replace(/\s+#.*$/, '')
 }

@@ -1,4 +1,4 @@
-// Converts edits in the service form to changes, and merges them with concurrent changes to the service.
+// Turns form edits into a list of service changes, and merges in changes that others made in the meantime.
 import { textOf, type Json } from '../../../../shared/util/json.ts'
 import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
 import { serviceChange, type PairField, type ServiceChange } from '../../../../shared/model/serviceChange.ts'
@@ -13,7 +13,14 @@ import type { FieldErrors } from '../../../ui/form/validation.ts'
 import { imageParts } from '../../../ui/format.ts'
 import { formatListItem } from './formatListItem.ts'
 import { createFieldParser, toDraft, type FormValues, type PairValues } from './formValues.ts'
-import { formFields, isExtra, toFormValues, isTouched, getFormValue, type FormField } from './specForm.ts'
+import {
+  formFields,
+  isExtraSetting,
+  toFormValues,
+  isTouched,
+  getFormValue,
+  type FormField,
+} from './specFormMapping.ts'
 
 export interface ServiceEdits {
   readonly changes: readonly ServiceChange[]
@@ -27,7 +34,7 @@ export const pairFields = ['env', 'labels', 'containerLabels'] as const
 export const getPairs = (values: FormValues, field: PairField): readonly PairValues[] =>
   field === 'env' ? values.env.map(({ name, ...rest }) => ({ key: name, ...rest })) : values[field]
 
-/** @param baseline the spec that the user started from. It provides the `from` value of each change. */
+/** @param baseline the service spec from before the edits, which provides each change's `from` value */
 export function computeEdits(baseline: Json, values: FormValues, names: SpecNames): ServiceEdits {
   const before = toFormValues(baseline, names)
   const errors: Record<string, string> = {}
@@ -71,11 +78,11 @@ export function computeEdits(baseline: Json, values: FormValues, names: SpecName
   return { changes, errors }
 }
 
-/** The settings of a new service that have no field in ServiceDraft. */
+/** Returns the settings that ServiceDraft cannot hold, as additional changes for the new service. */
 export function getExtraSettings(values: FormValues, names: SpecNames): ServiceEdits {
   const { changes, errors } = computeEdits({}, values, names)
   const extra = formFields.filter(
-    (field) => isExtra(field) && (field.setting !== 'restart.windowNs' || values.restart.set),
+    (field) => isExtraSetting(field) && (field.setting !== 'restart.windowNs' || values.restart.set),
   )
   const paths = extra.flatMap((each) => each.paths)
   return {
@@ -126,7 +133,7 @@ export function mergePairs(
 export const fieldOf = (change: ServiceChange): FormField | undefined =>
   formFields.find(({ setting }) => setting === change.field)
 
-/** Formats the changed setting's value in `form` for display next to its field. */
+/** Formats the value that `form` holds for the changed setting. */
 export function formatSettingValue(change: ServiceChange, form: FormValues): string {
   if ('name' in change) {
     const value = getPairs(form, change.field).find(({ key }) => key === change.name)?.value

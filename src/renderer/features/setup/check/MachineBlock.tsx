@@ -12,7 +12,7 @@ import { notifyError } from '../../connections/notifyError.ts'
 import { formatLogin } from '../machineNames.ts'
 import { withoutMachine } from '../machines/addMachines.ts'
 import { LoginDialog } from '../machines/LoginDialog.tsx'
-import { planOf, withPlan } from '../plans.ts'
+import { planOf, withPlan } from '../serverRoles.ts'
 import { StepLines } from '../run/StepLines.tsx'
 import { useSetup } from '../setupContext.ts'
 import { formatResources, formatOs } from './formatFacts.ts'
@@ -181,7 +181,7 @@ function Findings({ machine, state, keys, prompts, steps, hasJoined }: FindingsP
 const isCoveredByPrompt = ({ kind }: SecretPrompt, code: string): boolean =>
   kind === 'sudo' ? code === 'host.rootNeeded' : code.startsWith('ssh.')
 
-/** A summary that expands to the full list. */
+/** Summarizes the checks that passed. Expands to the full list. */
 function PassedChecks({ state }: { readonly state: ReturnType<typeof machineState> }) {
   const [isOpen, setOpen] = useState(false)
   const summary = summarizePassed(state)

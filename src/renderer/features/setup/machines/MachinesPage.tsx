@@ -1,55 +1,55 @@
 // The wizard's first page, where the user enters or selects servers and sets their shared login.
 import { ActionIcon, Button, Textarea, Tooltip } from '@mantine/core'
 import { IconArrowRight, IconTrash, IconUserCog } from '@tabler/icons-react'
-import { useState, type FormEvent, type KeyboardEvent } from 'react'
+import { type FormEvent, type KeyboardEvent, useCallback, useState } from 'react'
 import { useNavigate } from 'react-router'
 import { address } from '../../../api/addresses.ts'
+import { useClient } from '../../../api/ApiProvider.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { formatPlural } from '../../../ui/format.ts'
 import { Panel } from '../../../ui/Panel.tsx'
 import { StatusLabel } from '../../../ui/StatusLabel.tsx'
 import { findDuplicates, machineHost, formatLogin } from '../machineNames.ts'
-import { parseHosts, type HostError } from '../parseHosts.ts'
+import { type HostError, type ParsedHost, parseHosts } from '../parseHosts.ts'
 import { PageLayout } from '../SetupFrame.tsx'
 import { useSetup } from '../setupContext.ts'
 import { saveHostInput, loadHostInput } from '../hostInputStorage.ts'
 import { useAsyncRequest } from '../useAsyncRequest.ts'
-import { addHosts, withoutMachine } from './addMachines.ts'
+import { addHosts, withConfiguredUsers, withoutMachine } from './addMachines.ts'
 import { DiscoveredMachines } from './DiscoveredMachines.tsx'
 import { LoginDialog } from './LoginDialog.tsx'
 import { SharedLoginPanel } from './SharedLoginPanel.tsx'
-import { useAddHosts } from './useAddHosts.ts'
 import classes from '../Setup.module.css'
 
 export function MachinesPage() {
   const { setup, waitForSave } = useSetup()
   const navigate = useNavigate()
   const saveHosts = useAddHosts()
-  const next = useAsyncRequest()
-  const [typed, setTyped] = useState(() => loadHostInput(setup.id))
+  const submitRequest = useAsyncRequest()
+  const [hostInput, setHostInput] = useState(() => loadHostInput(setup.id))
   const [lineErrors, setLineErrors] = useState<readonly HostError[]>([])
   const { machines, shared } = setup.choices
-  const { hosts } = parseHosts(typed)
+  const { hosts } = parseHosts(hostInput)
   const count = machines.length + addHosts(setup.choices, hosts).added.length
   const hasDuplicates = findDuplicates(machines, shared).size > 0
   const disabledReason =
-    machines.length === 0 && typed.trim() === ''
+    machines.length === 0 && hostInput.trim() === ''
       ? 'Enter a server to continue'
       : hasDuplicates
         ? 'Remove the duplicate server'
         : null
   const updateInput = (text: string) => {
-    setTyped(text)
+    setHostInput(text)
     setLineErrors([])
     saveHostInput(setup.id, text)
   }
   const submit = () => {
     if (disabledReason !== null) return
-    const parsed = parseHosts(typed)
+    const parsed = parseHosts(hostInput)
     setLineErrors(parsed.errors)
     if (parsed.errors.length > 0) return
-    void next.run(async () => {
+    void submitRequest.run(async () => {
       if (parsed.hosts.length > 0) await saveHosts(parsed.hosts)
       await waitForSave()
       updateInput('')
@@ -61,7 +61,9 @@ export function MachinesPage() {
       title={setup.kind === 'new' ? 'Choose servers for the new swarm' : 'Choose servers to add to the swarm'}
       description="Use any Linux server that you can reach over SSH, with or without Docker. You can review all changes before they are made."
       problem={
-        next.error !== null && <ErrorNotice error={next.error} title="The servers could not be added." />
+        submitRequest.error !== null && (
+          <ErrorNotice error={submitRequest.error} title="The servers could not be added." />
+        )
       }
       footer={
         <>
@@ -71,7 +73,7 @@ export function MachinesPage() {
           <DisabledReason reason={disabledReason}>
             <Button
               size="md"
-              loading={next.busy}
+              loading={submitRequest.busy}
               rightSection={<IconArrowRight size={15} stroke={1.8} aria-hidden />}
               onClick={submit}
             >
@@ -95,8 +97,8 @@ export function MachinesPage() {
                 label={machines.length === 0 ? 'Addresses' : 'More addresses'}
                 description="One per line: a hostname, IP address, user@host:port or full ssh command. Press Ctrl+Enter to continue."
                 placeholder={'10.40.0.11\n10.40.0.12\ndeploy@fra-3:2222'}
-                value={typed}
-                rows={Math.min(16, Math.max(4, typed.split('\n').length + 1))}
+                value={hostInput}
+                rows={Math.min(16, Math.max(4, hostInput.split('\n').length + 1))}
                 onChange={(event) => updateInput(event.currentTarget.value)}
                 onKeyDown={(event: KeyboardEvent) => {
                   if (event.key !== 'Enter' || !(event.ctrlKey || event.metaKey)) return
@@ -175,5 +177,22 @@ function MachineList() {
       })}
       {open !== undefined && <LoginDialog machine={open} onClose={() => setOpenId(null)} />}
     </ul>
+  )
+}
+
+/**
+ * Adds the entered servers to the setup. Missing usernames are looked up in ~/.ssh/config.
+ * The returned function rejects and adds nothing if ~/.ssh/config cannot be read.
+ */
+function useAddHosts(): (hosts: readonly ParsedHost[]) => Promise<void> {
+  const { change } = useSetup()
+  const client = useClient()
+  return useCallback(
+    async (hosts) => {
+      const names = hosts.flatMap((each) => [each, ...each.jump]).map(({ host }) => host)
+      const users = await client.connections.configuredUsers({ hosts: [...new Set(names)] })
+      change((setup) => addHosts(setup.choices, withConfiguredUsers(hosts, users)).choices)
+    },
+    [client, change],
   )
 }

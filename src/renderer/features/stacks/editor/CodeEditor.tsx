@@ -7,7 +7,15 @@ import {
 } from '@codemirror/autocomplete'
 import { defaultKeymap, history, historyKeymap, indentWithTab } from '@codemirror/commands'
 import { yaml } from '@codemirror/lang-yaml'
-import { bracketMatching, foldGutter, foldKeymap, indentOnInput } from '@codemirror/language'
+import {
+  LanguageSupport,
+  StreamLanguage,
+  type StreamParser,
+  bracketMatching,
+  foldGutter,
+  foldKeymap,
+  indentOnInput,
+} from '@codemirror/language'
 import { lintGutter, setDiagnostics, type Diagnostic } from '@codemirror/lint'
 import { highlightSelectionMatches, search, searchKeymap } from '@codemirror/search'
 import { Annotation, EditorSelection, EditorState, type Extension, type Text } from '@codemirror/state'
@@ -23,9 +31,8 @@ import {
 } from '@codemirror/view'
 import { useEffect, useLayoutEffect, useRef } from 'react'
 import type { ComposeProblem } from '../../../../shared/model/stack.ts'
-import { composeCompletion, composeHover, type KnownNames } from './composeAssist.ts'
+import { composeCompletion, composeHover, type KnownNames } from './composeLanguageSupport.ts'
 import { codeTheme } from './codeTheme.ts'
-import { dockerfileLanguage, isDockerfile } from './dockerfileLanguage.ts'
 import { isYaml } from './sourceEdits.ts'
 import { getChildIndent } from './yamlPath.ts'
 
@@ -63,7 +70,7 @@ export interface CodeEditorProps {
   /** Called on Ctrl+S or Cmd+S. */
   readonly onPlan: () => void
   /** Called on F8 and Shift+F8 with the cursor's 1-based line and column. */
-  readonly onNextProblem: (line: number, column: number, back: boolean) => void
+  readonly onNextProblem: (line: number, column: number, backward: boolean) => void
   readonly problems: readonly ComposeProblem[]
   readonly names: KnownNames
   readonly jump: JumpTarget | null
@@ -74,24 +81,24 @@ export interface CodeEditorProps {
 export function CodeEditor(props: CodeEditorProps) {
   const { path, text, problems, jump } = props
   const parent = useRef<HTMLDivElement>(null)
-  const latest = useRef(props)
+  const latestProps = useRef(props)
   useLayoutEffect(() => {
-    latest.current = props
+    latestProps.current = props
   })
   const view = useRef<EditorView | null>(null)
   const openPath = useRef(path)
   const states = useRef(new Map<string, EditorState>())
-  // The last text synced with the parent. When it comes back as a prop, it must not overwrite newer typing.
+  // The last text sent to the parent. It is ignored when it comes back as a prop, so newer input is not lost.
   const reportedText = useRef<string | null>(null)
 
   useEffect(() => {
     if (parent.current === null) return undefined
     const editor = new EditorView({
       parent: parent.current,
-      state: createEditorState(latest.current.path, latest.current.text, latest, reportedText),
+      state: createEditorState(latestProps.current.path, latestProps.current.text, latestProps, reportedText),
     })
     view.current = editor
-    openPath.current = latest.current.path
+    openPath.current = latestProps.current.path
     return () => {
       editor.destroy()
       view.current = null
@@ -104,7 +111,7 @@ export function CodeEditor(props: CodeEditorProps) {
     if (openPath.current !== path) {
       states.current.set(openPath.current, editor.state)
       openPath.current = path
-      editor.setState(states.current.get(path) ?? createEditorState(path, text, latest, reportedText))
+      editor.setState(states.current.get(path) ?? createEditorState(path, text, latestProps, reportedText))
     }
     // The parent replaced the text, for example after an upload. Apply it as one change so that it can be undone.
     if (text !== reportedText.current && !equals(editor.state.doc, text)) {
@@ -146,11 +153,14 @@ interface LatestPropsRef {
 function createEditorState(
   path: string,
   text: string,
-  latest: LatestPropsRef,
+  latestProps: LatestPropsRef,
   reportedText: ReportedTextRef,
 ): EditorState {
   const isPlain = text.length > MAX_HIGHLIGHT_CHARS
-  return EditorState.create({ doc: text, extensions: createExtensions(path, isPlain, latest, reportedText) })
+  return EditorState.create({
+    doc: text,
+    extensions: createExtensions(path, isPlain, latestProps, reportedText),
+  })
 }
 
 interface ReportedTextRef {
@@ -160,10 +170,41 @@ interface ReportedTextRef {
 const DEBOUNCE_ABOVE_CHARS = 50_000
 const CHANGE_DEBOUNCE_MS = 400
 
+interface DockerfileState {
+  /** The previous line ended with a backslash. */
+  isContinued: boolean
+}
+
+const dockerfileParser: StreamParser<DockerfileState> = {
+  name: 'dockerfile',
+  startState: () => ({ isContinued: false }),
+  token(stream, state) {
+    if (stream.sol()) {
+      const isFirst = !state.isContinued
+      stream.eatSpace()
+      if (stream.match(/^#.*/)) return 'comment'
+      state.isContinued = /\\\s*$/.test(stream.string)
+      if (isFirst && stream.match(/^[a-z]+(?=\s|$)/i)) return 'propertyName'
+    }
+    if (stream.eatSpace()) return null
+    if (stream.match(/^AS(?=\s)/)) return 'propertyName'
+    if (stream.match(/^--[a-z-]+(?==|\s)/)) return 'typeName'
+    if (stream.match(/^\$(?:\{[^}]*\}|\w+)/)) return 'keyword'
+    if (stream.match(/^"(?:[^"\\]|\\.)*"/)) return 'string'
+    stream.match(/^[^\s"$]+|^./)
+    return null
+  },
+  languageData: { commentTokens: { line: '#' } },
+}
+
+const dockerfileLanguage = new LanguageSupport(StreamLanguage.define(dockerfileParser))
+const isDockerfile = (path: string): boolean =>
+  /(?:^|\/)(?:Dockerfile(?:\.[^/]*)?|[^/]*\.Dockerfile)$/i.test(path)
+
 function createExtensions(
   path: string,
   isPlain: boolean,
-  latest: LatestPropsRef,
+  latestProps: LatestPropsRef,
   reportedText: ReportedTextRef,
 ): Extension {
   let timer: ReturnType<typeof setTimeout> | undefined
@@ -173,9 +214,9 @@ function createExtensions(
     if (pendingDoc === null) return
     const text = pendingDoc.toString()
     pendingDoc = null
-    // Another file may be open by now.
-    if (latest.current.path === path) reportedText.current = text
-    latest.current.onChange(path, text)
+    // The user may have switched to another file during the debounce delay.
+    if (latestProps.current.path === path) reportedText.current = text
+    latestProps.current.onChange(path, text)
   }
   const scheduleChange = (doc: Text): void => {
     pendingDoc = doc
@@ -183,9 +224,9 @@ function createExtensions(
     clearTimeout(timer)
     timer = setTimeout(flushChange, CHANGE_DEBOUNCE_MS)
   }
-  const goToProblem = (editor: EditorView, back: boolean): boolean => {
+  const goToProblem = (editor: EditorView, backward: boolean): boolean => {
     const line = editor.state.doc.lineAt(editor.state.selection.main.head)
-    latest.current.onNextProblem(line.number, editor.state.selection.main.head - line.from + 1, back)
+    latestProps.current.onNextProblem(line.number, editor.state.selection.main.head - line.from + 1, backward)
     return true
   }
   return [
@@ -206,8 +247,8 @@ function createExtensions(
       spellcheck: 'false',
       autocorrect: 'off',
       tabindex: '0',
-      'aria-label': latest.current.label,
-      'aria-describedby': latest.current.describedBy,
+      'aria-label': latestProps.current.label,
+      'aria-describedby': latestProps.current.describedBy,
     }),
     isPlain
       ? []
@@ -215,7 +256,7 @@ function createExtensions(
           bracketMatching(),
           foldGutter(),
           highlightSelectionMatches(),
-          isYaml(path) ? composeSupport(latest) : isDockerfile(path) ? dockerfileLanguage : [],
+          isYaml(path) ? composeSupport(latestProps) : isDockerfile(path) ? dockerfileLanguage : [],
         ],
     keymap.of([
       {
@@ -223,7 +264,7 @@ function createExtensions(
         preventDefault: true,
         run: () => {
           flushChange()
-          latest.current.onPlan()
+          latestProps.current.onPlan()
           return true
         },
       },
@@ -262,10 +303,10 @@ function newLineUnderKey(editor: EditorView): boolean {
   return true
 }
 
-const composeSupport = (latest: LatestPropsRef): Extension => [
+const composeSupport = (latestProps: LatestPropsRef): Extension => [
   yaml(),
   keymap.of([{ key: 'Enter', run: newLineUnderKey }]),
-  autocompletion({ override: [composeCompletion(() => latest.current.names)], icons: false }),
+  autocompletion({ override: [composeCompletion(() => latestProps.current.names)], icons: false }),
   composeHover,
 ]
 

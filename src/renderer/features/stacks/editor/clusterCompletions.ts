@@ -10,7 +10,7 @@ export interface LiveNames {
   readonly secrets: readonly string[]
   readonly configs: readonly string[]
   readonly volumes: readonly string[]
-  /** Without digests, most used first. */
+  /** Image names without digests, most used first. */
   readonly images: readonly string[]
   readonly nodes: readonly Pick<SwarmNode, 'hostname' | 'labels' | 'os' | 'architecture'>[]
   /** Saved share profiles, which can be inserted as volume options. */
@@ -64,18 +64,18 @@ const labelNames = (nodes: LiveNames['nodes']): readonly string[] =>
 
 /** Lists the constraints that match any node, with the number of matching nodes. */
 function constraints(nodes: LiveNames['nodes']): readonly Completion[] {
-  const found = new Map<string, number>([
+  const nodeCounts = new Map<string, number>([
     ['node.role == manager', 0],
     ['node.role == worker', 0],
   ])
-  const add = (text: string): unknown => found.set(text, (found.get(text) ?? 0) + 1)
+  const add = (text: string): unknown => nodeCounts.set(text, (nodeCounts.get(text) ?? 0) + 1)
   for (const node of nodes) {
     for (const [name, value] of Object.entries(node.labels)) add(`node.labels.${name} == ${value}`)
     add(`node.hostname == ${node.hostname}`)
     add(`node.platform.os == ${node.os}`)
     add(`node.platform.arch == ${node.architecture}`)
   }
-  return [...found].map(([label, count]) => ({
+  return [...nodeCounts].map(([label, count]) => ({
     label,
     type: 'enum',
     boost: 1,
@@ -83,7 +83,7 @@ function constraints(nodes: LiveNames['nodes']): readonly Completion[] {
   }))
 }
 
-/** Also declares the object as external, because a stack file can reference only declared objects. */
+/** Inserts the name and declares the object as external, because stack files must declare what they use. */
 const externalCompletion = (kind: Kind, name: string): Completion => ({
   label: name,
   type: 'variable',
@@ -104,7 +104,7 @@ const externalCompletion = (kind: Kind, name: string): Completion => ({
   },
 })
 
-/** A password stays a variable, so that the file can be shared. */
+/** Inserts a share's volume options. The password is written as a variable to keep it out of the file. */
 const asVolumeOptions = ({ name, share }: LiveNames['shares'][number]): Completion => ({
   label: `driver_opts of ${name}`,
   type: 'text',
@@ -126,7 +126,10 @@ export interface Declaration {
   readonly insert: string
 }
 
-/** Returns an insertion in the section's style, block or flow. Returns null if the section is not a mapping. */
+/**
+ * Returns the text edit that declares `name` as external, matching the section's YAML style (block or flow).
+ * Returns null if the section is not a mapping.
+ */
 export function getExternalDeclaration(text: string, section: string, name: string): Declaration | null {
   const newline = text.includes('\r\n') ? '\r\n' : '\n'
   const formatEntry = (indent: string): string => `${name}:${newline}${indent}${indent}external: true`
@@ -142,10 +145,10 @@ export function getExternalDeclaration(text: string, section: string, name: stri
     return { from, insert: value.items.length === 0 ? `${insert} ` : `${insert},` }
   }
   const first = isMap(value) ? value.items[0]?.key : undefined
-  const at = isScalar(first) ? first.range?.[0] : undefined
-  if (at !== undefined) {
-    const indent = text.slice(text.lastIndexOf('\n', at - 1) + 1, at)
-    return { from: at, insert: `${formatEntry(indent)}${newline}${indent}` }
+  const firstKeyOffset = isScalar(first) ? first.range?.[0] : undefined
+  if (firstKeyOffset !== undefined) {
+    const indent = text.slice(text.lastIndexOf('\n', firstKeyOffset - 1) + 1, firstKeyOffset)
+    return { from: firstKeyOffset, insert: `${formatEntry(indent)}${newline}${indent}` }
   }
   if (!isScalar(value) || (value.source ?? '') !== '') return null
   const line = /.*/.exec(text.slice(isScalar(key) ? key.range?.[1] : 0))?.[0] ?? ''

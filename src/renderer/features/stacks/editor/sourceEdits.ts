@@ -1,5 +1,5 @@
 // Immutable edits to a stack's source: files, merge order, variables and profiles.
-import { byName } from '../../../../shared/text/byName.ts'
+import { byName } from '../../../../shared/text/naturalSort.ts'
 import type { StackFile, StackSource } from '../../../../shared/model/stack.ts'
 
 export const emptyFile = `services:
@@ -60,7 +60,7 @@ export function validatePath(
   return null
 }
 
-/** Appends a file to the merge order, or removes it unless it is the only Compose file. */
+/** Adds a file to the merged Compose files, or removes it from them. The last Compose file is never removed. */
 export function withMerged(source: StackSource, path: string, merged: boolean): StackSource {
   const others = source.compose.filter((each) => each !== path)
   if (merged) return { ...source, compose: [...others, path] }

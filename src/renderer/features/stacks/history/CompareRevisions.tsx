@@ -9,14 +9,14 @@ import { LoadError } from '../../../ui/Page.tsx'
 import { Panel } from '../../../ui/Panel.tsx'
 import { formatPlural } from '../../../ui/format.ts'
 import typography from '../../../ui/typography.module.css'
-import { revisionQuery } from '../editor/startingSource.ts'
+import { revisionQuery } from '../editor/initialStackSource.ts'
 import { FieldDiff } from '../plan/FieldDiff.tsx'
 import { kindHeadings, nameInFile } from '../plan/planLabels.ts'
 import { PlanComparison } from './PlanComparison.tsx'
 import classes from './History.module.css'
 
 // Lazy-loaded to keep the code editor out of the stack page's bundle.
-const SideBySide = lazy(async () => ({ default: (await import('../editor/SideBySide.tsx')).SideBySide }))
+const SideBySide = lazy(async () => ({ default: (await import('../editor/SideBySideDiff.tsx')).SideBySide }))
 
 export interface RevisionPair {
   readonly left: string
@@ -148,7 +148,7 @@ export interface FilePair {
   readonly change: 'same' | 'changed' | 'added' | 'removed'
 }
 
-/** Pairs all files of both revisions by path. Changed files come first; within each group, Compose files do. */
+/** Pairs the files of both revisions by path. Sorts changed files first, and Compose files first in each group. */
 export function pairFiles(left: StackSource, right: StackSource): readonly FilePair[] {
   const paths = [...new Set([...right.compose, ...left.compose, ...pathsOf(right), ...pathsOf(left)])]
   const pairs = paths.map((path) => {

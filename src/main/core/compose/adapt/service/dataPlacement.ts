@@ -3,7 +3,7 @@
 import { isMap } from 'yaml'
 import { expandVariables, definitionsOf, type RuleContext } from '../ruleContext.ts'
 import { mapIn, seqIn, textIn, textOf, textsOf, valueOf } from '../yamlNodes.ts'
-import { splitMount } from './mount.ts'
+import { splitMount } from './parseMount.ts'
 import { addConstraint } from './placement.ts'
 
 const id = 'deploy.placement.data'
@@ -91,7 +91,7 @@ function pin({ context, volumes }: VolumeUser, group: Group, index: number): voi
       : {
           ways: nodes.map((name) => ({ id: name, label: `On ${name}` })),
           way: group.hostname ?? preferred[index % preferred.length] ?? '',
-          // Multiple replicas may be meant to have separate volumes, for example as caches.
+          // Off by default for multiple replicas with unshared volumes, which may be separate caches on purpose.
           on: others.length > 0 || hasSingleReplica(context),
         }),
     at: valueOf(node, 'volumes'),

@@ -17,7 +17,7 @@ export interface BlockedRoute {
   readonly rules: Pick<FirewallRules, 'os' | 'prefixLength'>
 }
 
-/** With more peers than this, all in the node's subnet, the port is opened to the whole subnet. */
+/** If more peers than this are blocked and all are in the node's subnet, the port is opened to the whole subnet. */
 const MAX_LISTED_PEERS = 4
 
 /** Each route gets a fix for its port, plus a combined fix if the node blocks several ports. */
@@ -67,7 +67,7 @@ function remedyOf(
   })
   const commands = opened.flatMap((each) => each.commands)
   const peers = [...new Set(opened.flatMap((each) => each.peers))]
-  const keep = getPersistCommands(commands, rules.os)
+  const persistCommands = getPersistCommands(commands, rules.os)
   return {
     id: idOf(blocked, label),
     machineId: at.id,
@@ -75,7 +75,7 @@ function remedyOf(
     commands,
     note: `${direction === 'in' ? 'Opens it to' : 'Allows outgoing traffic to'} ${peers.join(', ')} only. Undo: ${opened.flatMap((each) => each.undo).join('; ')}`,
     runnable: true,
-    ...(keep === null ? {} : { keep }),
+    ...(persistCommands === null ? {} : { keep: persistCommands }),
   }
 }
 

@@ -27,12 +27,15 @@ export interface OverlayProbeOptions {
   /** Driver options for the network. */
   readonly options: Readonly<Record<string, string>>
   readonly getNodeEngine: (nodeId: string) => Promise<Engine>
-  /** Whether to skip the routes from this node if Swarmdeck cannot connect to it. */
+  /** Returns true if the routes from this node may be skipped when Swarmdeck cannot connect to the node. */
   readonly canSkipNode: (nodeId: string) => boolean
   /** How long to retry a failing route. */
   readonly timeoutMs: number
   readonly report: (text: string) => void
-  /** Called periodically while containers start. Throws to stop waiting. @returns a suffix for the progress text */
+  /**
+   * Called periodically while containers start. Throws to stop waiting.
+   * @returns a suffix for the progress text
+   */
   readonly checkNodes?: () => Promise<string>
 }
 

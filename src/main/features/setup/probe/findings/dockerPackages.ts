@@ -3,7 +3,7 @@
 import type { MachineFacts, Remedy } from '../../../../../shared/model/setup.ts'
 import { getOsFamily, type OsFamily } from '../../../../core/hosts/osFamily.ts'
 import { rootRemedy, manualRemedy, type RemedyTarget } from './finding.ts'
-import { dockerService } from './service.ts'
+import { dockerService } from './dockerServiceCommands.ts'
 import { isVersionBelow } from './version.ts'
 
 const script = 'curl -fsSL https://get.docker.com | sh'
@@ -16,7 +16,7 @@ const debian = [
   [
     'for i in $(seq 60)',
     `do find /var/lib/apt/lists /var/lib/dpkg -maxdepth 1 -name 'lock*' -printf ':%i \\n' | grep -qFf - /proc/locks || break`,
-    `echo 'Waiting for other package work on this machine'`,
+    `echo 'Waiting for another package manager process to finish'`,
     'sleep 5',
     'done',
   ].join('; '),

@@ -1,7 +1,7 @@
 // Detects cloned servers and servers that are listed twice.
 import type { Finding, MachineFacts } from '../../../../../shared/model/setup.ts'
 import { rootRemedy, blocking, passed, type RemedyTarget } from './finding.ts'
-import { dockerService } from './service.ts'
+import { dockerService } from './dockerServiceCommands.ts'
 
 interface NamedMachine extends RemedyTarget {
   readonly name: string
@@ -37,7 +37,7 @@ export function identityFinding(peer: NamedMachine, others: readonly NamedMachin
   ]
 }
 
-/** An identical hostname and addresses mean one server that was entered under two names or routes. */
+/** Two entries with the same hostname and addresses are the same server. */
 function isSameMachine(one: MachineFacts, other: MachineFacts): boolean {
   const addresses = (facts: MachineFacts): string =>
     facts.addresses

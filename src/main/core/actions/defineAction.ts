@@ -1,0 +1,49 @@
+// How an action is previewed and run. Its schema and description are in `shared/actions`.
+import type { Action, ActionKind, ActionOf } from '../../../shared/actions/index.ts'
+import type { ActionPreview } from '../../../shared/model/operation.ts'
+import type { Engine } from '../docker/engine.ts'
+import type { AcceptedAction } from './acceptedAction.ts'
+import type { ActionTools } from './tools.ts'
+
+export interface ActionContext<Tools = ActionTools> {
+  readonly engine: Engine
+  readonly tools: Tools
+  readonly signal: AbortSignal
+}
+
+/** Set `commands` if the equivalent CLI commands cannot be derived from the action alone. */
+export type PreviewBody = Omit<ActionPreview, 'commands' | 'asOf'> & Partial<Pick<ActionPreview, 'commands'>>
+
+export interface ActionDefinition<Input extends Action, Tools = ActionTools> {
+  /** False if the action opens its own connections. It must not use `context.engine`, which may not be running yet. */
+  readonly needsEngine?: false
+  /** Describes the effects without changing anything. Throws if `run` is known to fail. */
+  readonly preview: (action: Input, context: ActionContext<Tools>) => Promise<PreviewBody>
+  /** Resolves once the engine has accepted the action. */
+  readonly run: (action: Input, context: ActionContext<Tools>) => Promise<AcceptedAction>
+}
+
+export type ActionTable<Tools = ActionTools> = {
+  readonly [Kind in ActionKind]: ActionDefinition<ActionOf<Kind>, Tools>
+}
+
+export const defineAction = <Kind extends ActionKind, Tools = ActionTools>(
+  definition: ActionDefinition<ActionOf<Kind>, Tools>,
+): ActionDefinition<ActionOf<Kind>, Tools> => definition
+
+/** Supplies a feature's own tools to its actions, so that callers only need the common tools. */
+export function bindTools<Table extends Partial<ActionTable<Tools>>, Tools = never>(
+  actions: Table,
+  extend: (tools: ActionTools) => Tools,
+): Pick<ActionTable, keyof Table & ActionKind>
+export function bindTools<Tools>(
+  actions: Record<string, ActionDefinition<never, Tools>>,
+  extend: (tools: ActionTools) => Tools,
+): object {
+  const bind = (definition: ActionDefinition<never, Tools>): ActionDefinition<never> => ({
+    ...definition,
+    preview: (action, context) => definition.preview(action, { ...context, tools: extend(context.tools) }),
+    run: (action, context) => definition.run(action, { ...context, tools: extend(context.tools) }),
+  })
+  return Object.fromEntries(Object.entries(actions).map(([kind, definition]) => [kind, bind(definition)]))
+}

@@ -1,0 +1,60 @@
+// Polls a root CA rotation until every node has a certificate from the new CA.
+import { isRenewed, readCaRotation, type CaRotation } from '../state/caRotation.ts'
+import { formatList } from './consequence.ts'
+import type { Follower, FollowStatus } from './follower.ts'
+
+/**
+ * Polls GET /swarm and GET /nodes.
+ * @param round CAConfig.ForceRotate of this rotation
+ * @param issuerBefore the issuer before the rotation
+ */
+export function watchCaRotation(round: number, issuerBefore: string): Follower {
+  let lastBlocker = ''
+  return {
+    resume: () => {},
+    poll: async (engine, _, signal) => {
+      const status = getCaRotationStatus(await readCaRotation(engine, signal), round, issuerBefore)
+      const blocker = status.detail.startsWith(BLOCKED_PREFIX) ? status.detail : ''
+      const log = blocker !== '' && blocker !== lastBlocker ? [blocker] : status.log
+      lastBlocker = blocker
+      return { ...status, log }
+    },
+  }
+}
+
+const BLOCKED_PREFIX = 'Waiting for '
+
+export function getCaRotationStatus(rotation: CaRotation, round: number, issuerBefore: string): FollowStatus {
+  const total = rotation.nodes.length
+  if (rotation.round !== round) {
+    return finalStatus('superseded', { done: 0, total }, 'Someone started another rotation')
+  }
+  // The managers have not started the rotation yet.
+  if (!rotation.rotating && rotation.issuer === issuerBefore) {
+    return {
+      state: 'running',
+      progress: { done: 0, total },
+      detail: 'The managers are creating a new root CA',
+      log: [],
+    }
+  }
+  const remaining = rotation.nodes.filter((node) => !isRenewed(node, rotation))
+  const progress = { done: total - remaining.length, total }
+  const down = remaining.filter(({ ready }) => !ready).map(({ hostname }) => hostname)
+  if (!rotation.rotating && remaining.length === down.length) {
+    return finalStatus('converged', progress, 'Every node has a certificate from the new root CA')
+  }
+  const pending =
+    remaining.length === 0 ? '' : `; waiting for ${formatList(remaining.map(({ hostname }) => hostname))}`
+  const detail =
+    down.length === 0
+      ? `${progress.done} of ${total} nodes have a certificate from the new root CA${pending}`
+      : `${BLOCKED_PREFIX}${down.join(', ')}: ${down.length === 1 ? 'it is' : 'they are'} down and must come back or be removed`
+  return { state: 'running', progress, detail, log: [] }
+}
+
+const finalStatus = (
+  state: 'converged' | 'superseded',
+  progress: FollowStatus['progress'],
+  detail: string,
+): FollowStatus => ({ state, progress, detail, log: [detail] })

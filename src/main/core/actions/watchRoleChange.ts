@@ -1,0 +1,103 @@
+// Polls a promotion or demotion until the node has joined or left the manager quorum.
+import { AppError } from '../../../shared/errors.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import { getNode } from '../state/read/nodes.ts'
+import type { Follower, FollowStatus } from './follower.ts'
+
+type Role = SwarmNode['role']
+
+/**
+ * A ready node normally becomes a manager within seconds. But the leader can stall for 90 seconds after
+ * another manager has joined (Engine 20.10 on a busy host).
+ */
+const PROMOTION_STUCK_AFTER_MS = 120_000
+
+/**
+ * Polls GET /nodes/{id}. After two minutes, reports the likely cause of a stuck promotion. Docker keeps trying.
+ * @param connected whether Swarmdeck is connected through this node
+ */
+export function watchRoleChange(nodeId: string, role: Role, connected: boolean): Follower {
+  let name = nodeId
+  let readySince: number | null = null
+  let isLogged = false
+  return {
+    resume: () => {},
+    poll: async (engine, _, signal) => {
+      try {
+        const node = await getNode(engine, nodeId, signal)
+        name = node.hostname
+        // A demoted node still responds to manager requests for a moment.
+        if (connected && role === 'worker' && node.role === 'worker' && node.manager === null) {
+          return finalStatus('converged', describeSelfDemotion(name))
+        }
+        const status = getRoleStatus(node, role)
+        if (node.state === 'ready') readySince ??= Date.now()
+        const isLate = readySince !== null && Date.now() - readySince > PROMOTION_STUCK_AFTER_MS
+        if (role === 'worker' || status.state !== 'running' || !isLate) return status
+        const detail = describeBlockedPromotion(node)
+        const log = isLogged ? [] : [detail]
+        isLogged = true
+        return { ...status, detail, log }
+      } catch (error) {
+        if (!(error instanceof AppError)) throw error
+        if (error.code === 'engine.notFound')
+          return finalStatus('superseded', `Someone removed ${name} during the role change`)
+        // Workers reject node requests, so this error confirms the demotion.
+        if (connected && role === 'worker' && error.code === 'swarm.notManager') {
+          return finalStatus('converged', describeSelfDemotion(name))
+        }
+        throw error
+      }
+    },
+  }
+}
+
+function getRoleStatus(
+  { hostname, role, state, manager }: Pick<SwarmNode, 'hostname' | 'role' | 'state' | 'manager'>,
+  desired: Role,
+): FollowStatus {
+  if (role !== desired) {
+    return finalStatus('superseded', `Someone made ${hostname} a ${role} in the meantime`)
+  }
+  if (desired === 'worker') {
+    if (manager === null) return finalStatus('converged', `${hostname} is a worker`)
+    const detail = manager.leader
+      ? `${hostname} is handing over leadership to another manager`
+      : `${hostname} is still part of the manager quorum`
+    return runningStatus(detail)
+  }
+  if (manager?.reachability === 'reachable')
+    return finalStatus('converged', `${hostname} is a reachable manager`)
+  if (state !== 'ready') return runningStatus(`${hostname} is ${state}; it becomes a manager once it is back`)
+  return runningStatus(
+    manager === null
+      ? `${hostname} is joining the managers`
+      : `${hostname} is not responding to the other managers yet`,
+  )
+}
+
+/** Existing managers must connect to a promoted node before it joins the quorum. Until then, it cannot be demoted. */
+function describeBlockedPromotion({ hostname, state, manager }: SwarmNode): string {
+  const symptom =
+    state === 'ready' ? 'is not responding as a manager:' : `is ${state}: unless it is powered off,`
+  const remedy =
+    manager === null
+      ? `and ${hostname} will become a manager automatically. It cannot be demoted until then`
+      : `or demote ${hostname} again`
+  return `${hostname} ${symptom} the managers probably cannot reach its port 2377/tcp. Open that port, ${remedy}`
+}
+
+const describeSelfDemotion = (name: string): string =>
+  `${name} is a worker; this connection needs another manager`
+const runningStatus = (detail: string): FollowStatus => ({
+  state: 'running',
+  progress: null,
+  detail,
+  log: [],
+})
+const finalStatus = (state: 'converged' | 'superseded', detail: string): FollowStatus => ({
+  state,
+  progress: null,
+  detail,
+  log: [detail],
+})

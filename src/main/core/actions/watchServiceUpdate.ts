@@ -1,0 +1,176 @@
+// Polls a service and its up-to-date tasks until the change has converged or the job has finished.
+import { AppError } from '../../../shared/errors.ts'
+import { getPath, numberOf } from '../../../shared/util/json.ts'
+import { isJob, isRunOnce, type Service } from '../../../shared/model/service.ts'
+import type { Task } from '../../../shared/model/task.ts'
+import type { Engine } from '../docker/engine.ts'
+import { normalizeService } from '../state/records/serviceRecord.ts'
+import type { TaskNames } from '../state/records/taskRecord.ts'
+import { rawService, readService, type RawService } from '../state/read/rawService.ts'
+import { listRawServices } from '../state/read/rawServices.ts'
+import { JobRun, readJobOutput } from './watchJobRun.ts'
+import { readTasks } from './readTasks.ts'
+import { isPausedOrRolledBack, ServiceConvergence } from './serviceConvergence.ts'
+import type { Follower, Nodes } from './follower.ts'
+import { pause } from '../../../shared/util/pause.ts'
+
+/** Docker's default for UpdateConfig.Monitor. */
+const DEFAULT_MONITOR_NS = 5e9
+
+interface ServiceWithTasks {
+  readonly raw: RawService
+  readonly service: ReturnType<typeof normalizeService>
+  /** The tasks that use the current spec. For a job, only the tasks of the current run. */
+  readonly tasks: readonly Task[]
+  /** After a rollback, all tasks of the service, including those of the failed update. Otherwise empty. */
+  readonly tried: readonly Task[]
+}
+/** Resolves to undefined if the service does not exist. */
+type ServiceReader = (
+  engine: Engine,
+  id: string,
+  nodes: Nodes,
+  signal: AbortSignal,
+) => Promise<ServiceWithTasks | undefined>
+
+interface FollowOptions {
+  readonly read?: ServiceReader
+  /** If true, treat the service as a job, regardless of its mode. */
+  readonly asJob?: boolean
+  /** If true, do not wait for a job to finish. */
+  readonly skipJob?: boolean
+}
+
+/** Polls one service and its tasks, using the same task filter as the Docker CLI's progress display. */
+export function watchServiceUpdate(
+  serviceId: string,
+  rollback: boolean,
+  { read = readSingleService, asJob = false, skipJob = false }: FollowOptions = {},
+): Follower {
+  const convergence = new ServiceConvergence(rollback)
+  const job = new JobRun()
+  // `ServiceConvergence` and `JobRun` enforce their own timeouts, so disable the generic timeout.
+  const timeoutMs = Infinity
+  return {
+    resume: () => {
+      convergence.resume(Date.now())
+      job.resume(Date.now())
+    },
+    poll: async (engine, nodes, signal) => {
+      const reading = await read(engine, serviceId, nodes, signal)
+      if (reading === undefined) {
+        const detail = 'Someone removed the service in the meantime'
+        return { state: 'superseded', progress: null, detail, log: [detail] }
+      }
+      const { raw, ...seen } = reading
+      const snapshot = { ...seen, spec: raw.Spec, nodes, nowMs: Date.now() }
+      if (asJob || startsRun(seen.service)) {
+        if (skipJob)
+          return { state: 'converged', progress: null, detail: 'The job is running again', log: [] }
+        const run = job.check({ ...snapshot, iteration: iterationOf(raw['JobStatus']) })
+        if (run.state !== 'converged' && run.state !== 'failed') return { ...run, timeoutMs }
+        const output = await readJobOutput(engine, seen.tasks, run.state === 'failed', signal)
+        return { ...run, log: [...run.log, ...output] }
+      }
+      const policy = raw.Spec.UpdateConfig
+      const monitorMs = (policy?.Monitor || DEFAULT_MONITOR_NS) / 1e6
+      return {
+        ...convergence.check({ ...snapshot, monitorMs, delayMs: (policy?.Delay ?? 0) / 1e6 }),
+        timeoutMs,
+      }
+    },
+  }
+}
+
+/** Whether updating the service starts a job run. Scaling a run-once service to 0 does not. */
+const startsRun = (service: Service): boolean =>
+  isJob(service) || (isRunOnce(service) && (service.mode.kind !== 'replicated' || service.mode.replicas > 0))
+
+/** Returns the job iteration of a task or of a service's JobStatus, or 0 if the service is not a job. */
+const iterationOf = (record: unknown): number => numberOf(getPath(record, 'JobIteration', 'Index'))
+
+const readSingleService: ServiceReader = async (engine, id, nodes, signal) => {
+  try {
+    const raw = await readService(engine, id, signal)
+    return (await withTasks(engine, [raw], nodes, signal)).get(raw.ID)
+  } catch (error) {
+    if (error instanceof AppError && error.code === 'engine.notFound') return undefined
+    throw error
+  }
+}
+
+/** Slightly longer than the poll interval, so that one batch includes a poll for every watched service. */
+const BATCH_INTERVAL_MS = 1200
+const READ_TIMEOUT_MS = 25_000
+
+/** Combines the polls of many watched services into about one request per second. */
+export function createBatchReader(): ServiceReader {
+  let next: {
+    readonly ids: Set<string>
+    readonly readings: Promise<ReadonlyMap<string, ServiceWithTasks>>
+  } | null = null
+  let requestedAt = 0
+  return async (engine, id, nodes, signal) => {
+    if (next === null) {
+      const ids = new Set<string>()
+      const readBatch = async (): Promise<ReadonlyMap<string, ServiceWithTasks>> => {
+        await pause(Math.max(0, requestedAt + BATCH_INTERVAL_MS - Date.now()), signal)
+        next = null
+        requestedAt = Date.now()
+        const limit = AbortSignal.any([signal, AbortSignal.timeout(READ_TIMEOUT_MS)])
+        const readAll = async (): Promise<ReadonlyMap<string, ServiceWithTasks>> => {
+          const found = await listRawServices(engine, [...ids], limit)
+          return withTasks(
+            engine,
+            found.map((each) => rawService.parse(each)),
+            nodes,
+            limit,
+          )
+        }
+        // Retry once: the whole task query fails if a service is removed between the two requests.
+        return readAll().catch((error: unknown) => {
+          if (error instanceof AppError && error.code === 'engine.notFound') return readAll()
+          throw error
+        })
+      }
+      next = { ids, readings: readBatch() }
+    }
+    next.ids.add(id)
+    return (await next.readings).get(id)
+  }
+}
+
+/** The result is keyed by service id. */
+async function withTasks(
+  engine: Engine,
+  found: readonly RawService[],
+  nodes: Nodes,
+  signal: AbortSignal,
+): Promise<ReadonlyMap<string, ServiceWithTasks>> {
+  const services = new Map(found.map((raw) => [raw.ID, normalizeService(raw)]))
+  const names: TaskNames = {
+    service: (id) => services.get(id),
+    nodeName: (id) => nodes.get(id)?.hostname,
+  }
+  // `_up-to-date` also matches earlier runs of a job that was deployed again without a change.
+  const iterations = new Map<unknown, number>(found.map((raw) => [raw.ID, iterationOf(raw['JobStatus'])]))
+  const isCurrentRun = (task: unknown): boolean =>
+    iterationOf(task) === iterations.get(getPath(task, 'ServiceID'))
+  const read = async (
+    ids: readonly string[],
+    filters: Readonly<Record<string, string[]>>,
+  ): Promise<Task[]> =>
+    ids.length === 0 ? [] : readTasks(engine, { service: ids, ...filters }, names, signal, isCurrentRun)
+  const rolledBackIds = [...services.values()].filter(isPausedOrRolledBack).map(({ id }) => id)
+  const tasks = await read([...services.keys()], { '_up-to-date': ['true'] })
+  const tried = await read(rolledBackIds, {})
+  return new Map(
+    found.flatMap((raw) => {
+      const service = services.get(raw.ID)
+      const forService = (all: readonly Task[]): Task[] => all.filter(({ serviceId }) => serviceId === raw.ID)
+      return service === undefined
+        ? []
+        : [[raw.ID, { raw, service, tasks: forService(tasks), tried: forService(tried) }]]
+    }),
+  )
+}

@@ -1,0 +1,133 @@
+// Substitutes $A, ${A}, ${A:-b}, ${A-b}, ${A:?e}, ${A?e} and $$ with the CLI's rules. Also supports ${A:+c} and
+// ${A+c}, which only Compose accepts.
+import { assertNever } from '../../../../shared/errors.ts'
+import type { Lookup } from './variables.ts'
+
+export interface VariableUse {
+  readonly name: string
+  /** The default value, or null if there is none. */
+  readonly fallback: string | null
+  readonly required: boolean
+}
+
+export interface Substitution {
+  readonly text: string
+  readonly uses: readonly VariableUse[]
+  /** In order of appearance. */
+  readonly issues: readonly TemplateIssue[]
+  /** The offset of the last valid variable, or -1. The CLI ignores errors before it. */
+  readonly lastValidAt: number
+}
+
+/** `foreign`: Compose accepts the syntax but the CLI does not. `nested`: the CLI does not expand defaults. */
+export type TemplateIssue =
+  | { readonly kind: 'invalid'; readonly at: number; readonly near: string }
+  | {
+      readonly kind: 'missing'
+      readonly at: number
+      readonly name: string
+      readonly reason: string
+      readonly empty: boolean
+    }
+  | { readonly kind: 'foreign'; readonly at: number; readonly written: string }
+  | { readonly kind: 'nested'; readonly at: number; readonly written: string }
+
+const name = '[_a-zA-Z][_a-zA-Z0-9]*'
+const pattern = new RegExp(
+  `\\$(?:(?<escaped>\\$)|(?<named>${name}(?::?[-?][^}]*)?)|\\{(?<braced>${name}(?::?[-?+][^}]*)?)\\}|(?<invalid>))`,
+  'gs',
+)
+
+export function substitute(text: string, lookup: Lookup): Substitution {
+  if (!text.includes('$')) return { text, uses: [], issues: [], lastValidAt: -1 }
+  const uses: VariableUse[] = []
+  const issues: TemplateIssue[] = []
+  let lastValidAt = -1
+  const out = text.replace(pattern, (written: string, ...rest: readonly unknown[]) => {
+    const groups = groupsOf(rest.at(-1))
+    const offset = rest.at(-3)
+    const at = typeof offset === 'number' ? offset : 0
+    if (groups['escaped'] !== undefined) return '$'
+    const expression = groups['named'] ?? groups['braced']
+    if (expression === undefined) {
+      issues.push({ kind: 'invalid', at, near: excerptAt(text, at) })
+      return ''
+    }
+    if (expression.includes('$')) issues.push({ kind: 'nested', at, written: `${written}}` })
+    const expansion = expand(expression, lookup)
+    uses.push(expansion.use)
+    if (expansion.foreign) issues.push({ kind: 'foreign', at, written })
+    if (expansion.reason !== null) {
+      issues.push({
+        kind: 'missing',
+        at,
+        name: expansion.use.name,
+        reason: expansion.reason,
+        empty: expansion.empty,
+      })
+    } else if (!expansion.foreign) lastValidAt = at
+    return expansion.text
+  })
+  return { text: out, uses, issues, lastValidAt }
+}
+
+/** The text to quote in an error message. */
+const excerptAt = (text: string, at: number): string =>
+  /^\$(?:\{[^}\n]*\}?|\S*)/.exec(text.slice(at, at + 24))?.[0] ?? '$'
+
+interface Expansion {
+  readonly text: string
+  readonly use: VariableUse
+  /** The error message for a missing required variable, otherwise null. */
+  readonly reason: string | null
+  readonly empty: boolean
+  readonly foreign: boolean
+}
+
+/** In order of precedence. As in the CLI, `:-` wins in `${A?x:-y}`, although `?` comes first. */
+const operators = [':-', '-', ':?', '?', ':+', '+'] as const
+
+function expand(expression: string, lookup: Lookup): Expansion {
+  // The text after + may contain - and ?, which are not operators there.
+  const alternative = /^[_a-zA-Z0-9]+:?\+/.test(expression)
+  const operator = operators.find((each) => each.endsWith('+') === alternative && expression.includes(each))
+  const cut = operator === undefined ? expression.length : expression.indexOf(operator)
+  const name = expression.slice(0, cut)
+  const rest = expression.slice(cut + (operator?.length ?? 0))
+  const value = lookup(name)
+  const unset = value === undefined || (operator?.startsWith(':') === true && value === '')
+  const plain = { reason: null, empty: value === '', foreign: false }
+  switch (operator) {
+    case undefined:
+      return { ...plain, text: value ?? '', use: { name, fallback: null, required: false } }
+    case ':-':
+    case '-':
+      return { ...plain, text: unset ? rest : (value ?? ''), use: { name, fallback: rest, required: false } }
+    case ':?':
+    case '?':
+      return {
+        ...plain,
+        text: value ?? '',
+        use: { name, fallback: null, required: true },
+        reason: unset ? rest : null,
+      }
+    case ':+':
+    case '+':
+      return {
+        ...plain,
+        text: unset ? '' : rest,
+        use: { name, fallback: '', required: false },
+        foreign: true,
+      }
+    default:
+      return assertNever(operator)
+  }
+}
+
+const groupsOf = (value: unknown): Readonly<Record<string, string | undefined>> =>
+  Object.fromEntries(
+    Object.entries(typeof value === 'object' && value !== null ? value : {}).map(([key, each]) => [
+      key,
+      typeof each === 'string' ? each : undefined,
+    ]),
+  )

@@ -1,0 +1,205 @@
+// An SSH connection to a host, including its jump hosts. It is reused for all traffic to that host.
+import type { Duplex } from 'node:stream'
+import { AppError } from '../../../shared/errors.ts'
+import type { SshEndpoint } from '../../../shared/model/connection.ts'
+import type { TerminalSize } from '../../../shared/model/terminal.ts'
+import type { Channel, TerminalChannel } from '../ssh/hopClient.ts'
+import type { Attempt, TransportDeps } from '../endpoints/transportDeps.ts'
+import type { EndpointSecrets } from '../store/endpointSecrets.ts'
+import type { SshSession } from '../ssh/sshSession.ts'
+import { retry } from '../jobs/waitUntil.ts'
+
+export interface CommandResult {
+  readonly code: number | null
+  readonly stdout: string
+  readonly stderr: string
+}
+
+const MAX_OUTPUT_CHARS = 64 * 1024
+/** How long sshd may keep counting a session after it has closed. */
+const SESSION_RELEASE_MS = 2000
+
+/** A handle to an SSH session that may be shared with other handles. */
+export class SshLink {
+  readonly #session: SshSession
+  readonly #stopListening: Array<() => void> = []
+  /** Closes the channels opened through this handle, because a shared session may outlive it. */
+  readonly #cleanups = new Set<() => void>()
+  #closed = false
+
+  private constructor(session: SshSession) {
+    this.#session = session
+  }
+
+  /**
+   * Connects, verifies the host key of every hop and authenticates.
+   * @throws AppError ssh.* (details.hop is 0 for the target, 1… for jump hosts), or the reason of `attempt.signal`
+   */
+  static async open(
+    endpoint: SshEndpoint,
+    secrets: EndpointSecrets,
+    deps: TransportDeps,
+    attempt: Attempt,
+  ): Promise<SshLink> {
+    // Imported on first use to keep ssh2 out of startup.
+    const { openChain } = await import('../ssh/sshChain.ts')
+    return new SshLink(await openChain(endpoint, secrets, deps, attempt))
+  }
+
+  /** Bytes received from the network. A growing count shows that the peer is alive. */
+  get bytesRead(): number {
+    return this.#session.carrier.bytesRead
+  }
+
+  /** Whether reconnecting would prompt the user again. */
+  get requiresPrompt(): boolean {
+    return this.#session.requiresPrompt
+  }
+
+  /** True if the session is shared and cannot forward sockets, so its users compete for sshd's 10 MaxSessions. */
+  get competesForSessions(): boolean {
+    return this.#session.isShared && !this.#session.forwardsSockets
+  }
+
+  /** The listener is called once if the connection ends for any reason other than close(). */
+  onLost(listener: (error: AppError) => void): void {
+    let notified = false
+    const lost = (): void => {
+      if (notified || this.#closed) return
+      notified = true
+      this.close()
+      listener(new AppError('link.lost', 'The SSH connection was closed.'))
+    }
+    const stop = this.#session.onEnd(lost)
+    this.#stopListening.push(stop)
+  }
+
+  /** Opens a channel to a Unix socket on the remote host (direct-streamlocal@openssh.com). */
+  async streamLocal(path: string, signal: AbortSignal): Promise<Channel> {
+    const channel = await this.#session.client.streamLocal(path, signal)
+    this.#session.forwardsSockets = true
+    return this.#track(channel)
+  }
+
+  /** Opens a TCP connection from the remote host. */
+  async forward(host: string, port: number, signal: AbortSignal): Promise<Duplex> {
+    return this.#track(await this.#session.client.forward(host, port, signal))
+  }
+
+  /**
+   * Starts a command, which counts against MaxSessions (10 by default) until its channel closes. sshd frees the
+   * slot slightly later, so a rejected channel is retried for two seconds.
+   */
+  async exec(command: string, signal: AbortSignal): Promise<Channel> {
+    return this.#track(await retryWhileRefused(() => this.#session.client.exec(command, signal), signal))
+  }
+
+  /** Like `exec`, but with a TTY. */
+  async terminal(command: string, size: TerminalSize, signal: AbortSignal): Promise<TerminalChannel> {
+    return this.#track(
+      await retryWhileRefused(() => this.#session.client.terminal(command, size, signal), signal),
+    )
+  }
+
+  /**
+   * Accepts connections on 127.0.0.1:`port` of the remote host until the returned function is called.
+   * @throws AppError `ssh.forwardRefused` if sshd does not allow forwarding or the port is in use
+   */
+  async listen(port: number, onConnection: (socket: Duplex) => void): Promise<() => void> {
+    try {
+      const stop = await this.#session.client.listen(port, onConnection)
+      this.#cleanups.add(stop)
+      return () => {
+        this.#cleanups.delete(stop)
+        stop()
+      }
+    } catch (cause) {
+      throw new AppError(
+        'ssh.forwardRefused',
+        `Port ${port} on the server cannot be forwarded to this computer.`,
+        {
+          cause,
+        },
+      )
+    }
+  }
+
+  /** Returns the round-trip time to the target host in milliseconds. */
+  ping(signal: AbortSignal): Promise<number> {
+    const start = performance.now()
+    return new Promise((resolve, reject) => {
+      const stop = (): void => reject(signal.reason instanceof Error ? signal.reason : new Error('stopped'))
+      if (signal.aborted) return stop()
+      signal.addEventListener('abort', stop, { once: true })
+      this.#session.client.ping(() => {
+        signal.removeEventListener('abort', stop)
+        resolve(performance.now() - start)
+      })
+    })
+  }
+
+  /** Runs a short command to completion. Output is truncated after 64 KiB. */
+  async run(command: string, signal: AbortSignal): Promise<CommandResult> {
+    const channel = await this.exec(command, signal)
+    return new Promise((resolve, reject) => {
+      const text = { stdout: '', stderr: '' }
+      const stop = (): void => {
+        channel.close()
+        reject(signal.reason instanceof Error ? signal.reason : new Error('stopped'))
+      }
+      signal.addEventListener('abort', stop, { once: true })
+      const collect = (name: 'stdout' | 'stderr') => (chunk: Buffer) => {
+        if (text[name].length < MAX_OUTPUT_CHARS) text[name] += chunk.toString('utf8')
+      }
+      channel.on('data', collect('stdout'))
+      channel.stderr.on('data', collect('stderr'))
+      // Use 'close', because a short command may emit 'exit' before the listener is attached.
+      channel.on('close', (code?: number | null) => {
+        signal.removeEventListener('abort', stop)
+        resolve({ code: code ?? null, ...text })
+      })
+      channel.end()
+    })
+  }
+
+  close(): void {
+    this.#release(false)
+  }
+
+  /** Closes without a disconnect message, for a peer that is unresponsive or gone. */
+  destroy(): void {
+    this.#release(true)
+  }
+
+  #track<T extends Duplex>(channel: T): T {
+    const end = (): void => {
+      channel.destroy()
+      channel.resume() // Unread data would keep the channel open.
+    }
+    this.#cleanups.add(end)
+    channel.once('close', () => this.#cleanups.delete(end))
+    return channel
+  }
+
+  #release(isSilent: boolean): void {
+    if (this.#closed) return
+    this.#closed = true
+    for (const stop of this.#stopListening) stop()
+    if (this.#session.isShared) for (const end of this.#cleanups) end()
+    this.#session.release(isSilent)
+  }
+}
+
+async function retryWhileRefused<T>(open: () => Promise<T>, signal: AbortSignal): Promise<T> {
+  return retry(open, {
+    isRetryable: isRefused,
+    intervalMs: 50,
+    timeoutMs: SESSION_RELEASE_MS,
+    signal,
+    attemptAfterAbort: true,
+  })
+}
+
+/** SSH_OPEN_CONNECT_FAILED (RFC 4254, 5.1), which sshd returns when it has too many sessions. */
+export const isRefused = (error: unknown): boolean =>
+  error instanceof Error && 'reason' in error && error.reason === 2

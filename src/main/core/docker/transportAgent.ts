@@ -1,0 +1,172 @@
+// A keep-alive http.Agent for the Docker API that gets its sockets from a custom dial function.
+import http from 'node:http'
+import type { Duplex } from 'node:stream'
+import { inspect } from 'node:util'
+import { AppError } from '../../../shared/errors.ts'
+
+declare module 'node:http' {
+  interface Agent {
+    /** Called for every request that uses this agent. Missing from Node's types. */
+    addRequest(request: http.ClientRequest, options: object): void
+  }
+}
+
+/** Must return a socket synchronously. The socket may connect later. */
+export type Dial = () => Duplex
+
+const QUEUE_CHECK_INTERVAL_MS = 200
+/** How long a request may wait for a free socket. */
+const MAX_QUEUE_WAIT_MS = 8000
+/** The number of sockets reserved for API requests, which terminals cannot use. */
+const RESERVED_REQUEST_SOCKETS = 2
+
+/**
+ * All sockets come from `dial`, regardless of the request's host. Because `dial` is synchronous, Node enforces
+ * `maxSockets` correctly: requests over the limit wait up to 8 s for a free socket.
+ */
+export class TransportAgent extends http.Agent {
+  readonly #dial: Dial
+  readonly #waitingSince = new WeakMap<http.ClientRequest, number>()
+  readonly #queueTimer: NodeJS.Timeout | null
+  /** Upgraded sockets, such as those of terminals. Node no longer lists them in `sockets`. */
+  readonly #upgradedSockets = new Set<Duplex>()
+  readonly #activeRequests = new Set<http.ClientRequest>()
+  /** GET and HEAD requests that have no response yet. */
+  readonly #pendingReads = new Set<http.ClientRequest>()
+
+  constructor(dial: Dial, maxSockets = Infinity) {
+    super({ keepAlive: true, maxSockets, maxFreeSockets: 8, scheduling: 'lifo' })
+    this.#dial = dial
+    this.#queueTimer = Number.isFinite(maxSockets)
+      ? setInterval(() => this.#expireQueuedRequests(), QUEUE_CHECK_INTERVAL_MS).unref()
+      : null
+  }
+
+  /** Whether a request, stream or terminal is active. */
+  get inUse(): boolean {
+    return this.#upgradedSockets.size > 0 || Object.keys(this.sockets).length > 0
+  }
+
+  /** Whether a terminal can take a socket and still leave enough for requests. */
+  get hasCapacity(): boolean {
+    return this.maxSockets > RESERVED_REQUEST_SOCKETS
+  }
+
+  // docker-modem only waits for a response to end, so a truncated response must fail the request explicitly.
+  override addRequest(request: http.ClientRequest, options: object): void {
+    this.#activeRequests.add(request)
+    if (request.method === 'GET' || request.method === 'HEAD') this.#pendingReads.add(request)
+    request.once('close', () => {
+      this.#activeRequests.delete(request)
+      this.#pendingReads.delete(request)
+    })
+    request.once('response', (response) => {
+      this.#pendingReads.delete(request)
+      response.once('error', (error) => {
+        if (request.listenerCount('error') > 0) request.emit('error', error)
+      })
+    })
+    super.addRequest(request, options)
+  }
+
+  override createConnection(): Duplex {
+    const socket = this.#dial()
+    // Node has no error listener between the end of a response and the socket's return to the pool, so an
+    // abort in that window would be an uncaught exception.
+    socket.on('error', () => {})
+    // Count upgraded sockets here, because Node stops counting them and would exceed `maxSockets`.
+    socket.once('agentRemove', () => this.#trackUpgraded(socket))
+    return socket
+  }
+
+  #trackUpgraded(socket: Duplex): void {
+    if (socket.destroyed) return
+    this.#upgradedSockets.add(socket)
+    this.maxSockets -= 1
+    socket.once('close', () => {
+      this.#upgradedSockets.delete(socket)
+      this.maxSockets += 1
+    })
+  }
+
+  /** See EngineLink.setSilent. Terminal streams emit a `silent` event with the same value. */
+  setSilent(isSilent: boolean): void {
+    if (isSilent) for (const request of this.#pendingReads) request.destroy(createClosedError())
+    for (const socket of this.#upgradedSockets) socket.emit('silent', isSilent)
+  }
+
+  endRequests(reason: AppError): void {
+    for (const request of this.#activeRequests) request.destroy(reason)
+  }
+
+  // Docker closes sockets after five idle minutes. Over SSH that only half-closes the channel.
+  override keepSocketAlive(socket: Duplex): void {
+    socket.once('end', destroyThis)
+    return super.keepSocketAlive(socket)
+  }
+
+  // A Docker restart closes all pooled sockets. Drop the whole pool on the first reset, or each stale socket
+  // would fail another request.
+  override reuseSocket(socket: Duplex, request: http.ClientRequest): void {
+    socket.off('end', destroyThis)
+    super.reuseSocket(socket, request)
+    request.once('error', (error) => {
+      if (!('code' in error && (error.code === 'ECONNRESET' || error.code === 'EPIPE'))) return
+      for (const pooled of Object.values(this.freeSockets).flatMap((sockets) => sockets ?? []))
+        pooled.destroy()
+    })
+  }
+
+  override destroy(): void {
+    if (this.#queueTimer) clearInterval(this.#queueTimer)
+    for (const request of this.#queued()) failRequest(request, createClosedError())
+    super.destroy()
+    for (const socket of this.#upgradedSockets) socket.destroy()
+  }
+
+  // docker-modem deeply inspects its options on every request, which would traverse the whole SSH client.
+  [inspect.custom](): string {
+    return 'TransportAgent {}'
+  }
+
+  /** Node does not fail a queued request even if it is aborted, so the caller would wait forever. */
+  #expireQueuedRequests(): void {
+    const now = performance.now()
+    for (const request of this.#queued()) {
+      const since = this.#waitingSince.get(request) ?? now
+      this.#waitingSince.set(request, since)
+      const isAborted = request.destroyed
+      if (!isAborted && now - since < MAX_QUEUE_WAIT_MS) continue
+      for (const waiting of Object.values(this.requests)) {
+        const at = waiting?.indexOf(request) ?? -1
+        if (at >= 0) waiting?.splice(at, 1)
+      }
+      const busy = `All ${this.maxSockets} channels of this connection have been busy for ${MAX_QUEUE_WAIT_MS / 1000} s.`
+      failRequest(
+        request,
+        isAborted
+          ? new DOMException('The operation was aborted.', 'AbortError')
+          : new AppError('timeout', busy, { hint: busyHint }),
+      )
+    }
+  }
+
+  #queued(): http.ClientRequest[] {
+    return Object.values(this.requests).flatMap((waiting) => waiting ?? [])
+  }
+}
+
+const createClosedError = (): AppError => new AppError('link.lost', 'The connection was closed.')
+
+function destroyThis(this: Duplex): void {
+  this.destroy()
+}
+
+const busyHint =
+  'Close a log or another live view. To remove the limit, allow stream-local forwarding in sshd_config on the server.'
+
+function failRequest(request: http.ClientRequest, error: Error): void {
+  request.destroy()
+  request.emit('error', error)
+  request.emit('close')
+}

@@ -1,0 +1,203 @@
+// Manages the node connections of all clusters.
+import { isDeepStrictEqual } from 'node:util'
+import { watchChanges } from '../jobs/watchChanges.ts'
+import type { NodeLink } from '../../../shared/model/nodeLink.ts'
+import type { Endpoint, SshHop } from '../../../shared/model/connection.ts'
+import type { Engine } from '../docker/engine.ts'
+import type { TransportDeps } from '../endpoints/transportDeps.ts'
+import type { EndpointSecrets } from '../store/endpointSecrets.ts'
+import type { Host, OpenHost } from '../hosts/host.ts'
+import type { Store } from '../store/store.ts'
+import { ClusterNodeLinks } from './clusterNodeLinks.ts'
+import type { KnownNode, NodeLinks, NodesSnapshot, FallbackManager } from './nodeLinks.ts'
+import type { CurrentRoute } from './nodeRoutes.ts'
+import { nodeLinkTable, type NodeLinkTable } from './nodeLinkTable.ts'
+
+export interface LinkedClusters {
+  all(): ReadonlyArray<{ readonly id: string }>
+  route(id: string): CurrentRoute
+  snapshot(id: string): NodesSnapshot | null
+  engine(id: string, signal: AbortSignal): Promise<Engine>
+  onChange(listener: () => void): () => void
+}
+
+export class AllNodeLinks implements NodeLinks {
+  readonly #clusters: LinkedClusters
+  readonly #store: Pick<Store, 'database' | 'secrets'>
+  readonly #openHost: OpenHost
+  readonly #transportDeps: TransportDeps
+  readonly #table: NodeLinkTable
+  readonly #byConnection = new Map<string, ClusterNodeLinks>()
+  readonly #stopListening: () => void
+
+  constructor(deps: {
+    clusters: LinkedClusters
+    store: Pick<Store, 'database' | 'secrets'>
+    openHost: OpenHost
+    transportDeps: TransportDeps
+  }) {
+    this.#clusters = deps.clusters
+    this.#store = deps.store
+    this.#openHost = deps.openHost
+    this.#transportDeps = deps.transportDeps
+    this.#table = nodeLinkTable(deps.store.database)
+    this.#stopListening = deps.clusters.onChange(() => this.#sync())
+  }
+
+  async host(connectionId: string, nodeId: string, signal: AbortSignal): Promise<Host> {
+    return this.#getLinks(connectionId).host(nodeId, signal)
+  }
+
+  async hostUnlessRefused(connectionId: string, nodeId: string, signal: AbortSignal): Promise<Host> {
+    return this.#getLinks(connectionId).hostUnlessRefused(nodeId, signal)
+  }
+
+  async connectedHost(connectionId: string, signal: AbortSignal): Promise<Host> {
+    signal.throwIfAborted()
+    return this.#getLinks(connectionId).connectedHost(signal)
+  }
+
+  /**
+   * Returns the first fallback manager that responds, or null if none is known. Rejected credentials are not
+   * retried. Throws `NoFallbackManagerError` if all of them fail.
+   */
+  async otherManager(connectionId: string, signal: AbortSignal): Promise<FallbackManager | null> {
+    return this.#getLinks(connectionId).otherManager(signal)
+  }
+
+  /** Tests the routes to managers that have never been reached, so that they are ready for failover. */
+  verifyManagerRoutes(connectionId: string): void {
+    this.#runInBackground(this.#getLinks(connectionId).verifyManagerRoutes())
+  }
+
+  /** Whether the remaining managers could form a quorum if the connection's own manager is down. */
+  couldLead(connectionId: string): boolean {
+    return this.#getLinks(connectionId).otherManagers().length >= 2
+  }
+
+  /** Returns the hostname of the manager at the saved address, or null if it has never been seen. */
+  savedName(connectionId: string): string | null {
+    return this.#getLinks(connectionId).savedName()
+  }
+
+  async *watch(connectionId: string, signal: AbortSignal): AsyncGenerator<NodeLink[]> {
+    const links = this.#getLinks(connectionId)
+    let shown: NodeLink[] | null = null
+    for await (const _ of watchChanges((listener) => links.onChange(listener), signal, 100)) {
+      const current = await links.links()
+      if (shown !== null && isDeepStrictEqual(current, shown)) continue
+      shown = current
+      yield current
+    }
+  }
+
+  async test(
+    connectionId: string,
+    nodeId: string | undefined,
+    signal: AbortSignal,
+    canPrompt = false,
+  ): Promise<NodeLink[]> {
+    return this.#getLinks(connectionId).test(nodeId, signal, canPrompt)
+  }
+
+  answer(connectionId: string, nodeId: string, askId: string, answers: readonly string[] | null): void {
+    this.#getLinks(connectionId).answer(nodeId, askId, answers)
+  }
+
+  /**
+   * Connects to all ready nodes with the cluster connection's credentials and known host keys. Never prompts the
+   * user or retries rejected credentials. The result appears in each node connection's state.
+   */
+  connectAll(connectionId: string): void {
+    this.#runInBackground(this.#getLinks(connectionId).connectAll())
+  }
+
+  async set(
+    connectionId: string,
+    nodeId: string,
+    endpoint: Endpoint,
+    signal: AbortSignal,
+  ): Promise<NodeLink> {
+    return this.#getLinks(connectionId).set(nodeId, endpoint, signal)
+  }
+
+  async setLogin(
+    connectionId: string,
+    nodeId: string,
+    login: SshHop,
+    signal: AbortSignal,
+  ): Promise<NodeLink> {
+    return this.#getLinks(connectionId).setLogin(nodeId, login, signal)
+  }
+
+  async clear(connectionId: string, nodeId: string): Promise<NodeLink> {
+    return this.#getLinks(connectionId).clear(nodeId)
+  }
+
+  async remember(
+    connectionId: string,
+    node: KnownNode,
+    custom: { readonly endpoint: Endpoint; readonly secrets: EndpointSecrets },
+  ): Promise<void> {
+    await this.#getLinks(connectionId).remember(node, custom)
+  }
+
+  known(connectionId: string): readonly KnownNode[] {
+    return this.#getLinks(connectionId).known()
+  }
+
+  retryUntrusted(): void {
+    for (const links of this.#byConnection.values()) this.#runInBackground(links.retryUntrusted())
+  }
+
+  async forget(connectionId: string): Promise<void> {
+    const links = this.#byConnection.get(connectionId)
+    this.#byConnection.delete(connectionId)
+    this.#store.secrets.forgetByPrefix(`node:${connectionId}:`)
+    await links?.close()
+  }
+
+  async close(): Promise<void> {
+    this.#stopListening()
+    await Promise.all([...this.#byConnection.values()].map((links) => links.close()))
+    this.#byConnection.clear()
+  }
+
+  /** Errors: `connection.notFound`. */
+  #getLinks(connectionId: string): ClusterNodeLinks {
+    this.#clusters.route(connectionId)
+    const known = this.#byConnection.get(connectionId)
+    if (known) return known
+    const clusters = this.#clusters
+    const links = new ClusterNodeLinks({
+      connectionId,
+      table: this.#table,
+      secrets: this.#store.secrets,
+      openHost: this.#openHost,
+      transportDeps: this.#transportDeps,
+      route: () => clusters.route(connectionId),
+      snapshot: () => clusters.snapshot(connectionId),
+      engine: (signal) => clusters.engine(connectionId, signal),
+    })
+    this.#byConnection.set(connectionId, links)
+    this.#runInBackground(links.sync())
+    return links
+  }
+
+  /** Updates the known nodes of active connections and cleans up after removed connections. */
+  #sync(): void {
+    const ids = new Set(this.#clusters.all().map(({ id }) => id))
+    for (const id of this.#byConnection.keys()) if (!ids.has(id)) this.#runInBackground(this.forget(id))
+    for (const id of ids) {
+      const known = this.#byConnection.get(id)
+      if (known) this.#runInBackground(known.sync())
+      else if (this.#clusters.snapshot(id)?.synced) this.#getLinks(id)
+    }
+  }
+
+  #runInBackground(work: Promise<void>): void {
+    work.catch((error: unknown) =>
+      this.#transportDeps.log('warn', 'Failed to update the node connections', { error: String(error) }),
+    )
+  }
+}

@@ -1,0 +1,193 @@
+// Runs the feed for one connection: subscribes to events, syncs once, then polls until an error occurs.
+import type { SwarmEvent } from '../../../../shared/model/cluster.ts'
+import type { Engine } from '../../docker/engine.ts'
+import { streamEvents, withoutScope, type ScopedEvent } from '../read/events.ts'
+import { ClusterPoller } from './clusterPoller.ts'
+import type { FeedSnapshot } from './feedSnapshot.ts'
+import { type WakeableTimer } from '../../jobs/wakeableTimer.ts'
+import { readCluster } from './readCluster.ts'
+import type { TaskPollScheduler } from './taskPollScheduler.ts'
+import { pause } from '../../../../shared/util/pause.ts'
+
+/** A burst of events triggers only one poll. */
+const EVENT_DEBOUNCE_MS = 60
+const BUSY_POLL_MS = 1_000
+const IDLE_POLL_MS = 1_500
+const UNWATCHED_POLL_MS = 8_000
+/** Each poll fetches all services, even unchanged ones, so the interval grows with their number. */
+const POLL_MS_PER_SERVICE = 0.5
+const MAX_POLL_MS = 15_000
+/** The maximum backoff grows with the number of objects, because large polls put more load on the manager. */
+const MIN_BACKOFF_LIMIT_MS = 3_000
+const BACKOFF_PER_OBJECT_MS = 5
+/** The retry backoff resets if the event stream stays open this long. Otherwise, it doubles. */
+const STABLE_STREAM_MS = 10_000
+const BASE_BACKOFF_MS = 150
+const MAX_BACKOFF_MS = 15_000
+
+export interface SyncClusterStateDeps {
+  readonly scheduler: TaskPollScheduler
+  /** Waking this timer starts the next poll immediately. */
+  readonly pulse: WakeableTimer
+  current(): FeedSnapshot
+  /** Whether the cluster has a watcher or had a recent request. */
+  isWatched(): boolean
+  /** Whether a large swarm must also load the tasks of its stable services. */
+  readonly needsAll: () => boolean
+  publish(snapshot: FeedSnapshot): void
+  /** The recorded task exits of a swarm. */
+  readonly exitsOf: (swarmId: string) => FeedSnapshot['exitsOf']
+  /** Receives an early snapshot while the tasks of a large swarm are still loading. */
+  readonly preview: (snapshot: FeedSnapshot) => void
+  onSynced(snapshot: FeedSnapshot, poller: ClusterPoller): void
+  onPolled(): void
+  onEvent(event: SwarmEvent): void
+  /** Called if events may have been missed and the stream will not replay them. */
+  onEventsMissed(): void
+}
+
+/**
+ * Returns when the signal aborts, or when a partial snapshot is no longer enough.
+ * @throws AppError such as `link.lost`, `swarm.*` or `timeout`
+ */
+export async function syncClusterState(
+  engine: Engine,
+  deps: SyncClusterStateDeps,
+  outer: AbortSignal,
+): Promise<void> {
+  const inner = new AbortController()
+  const signal = AbortSignal.any([outer, inner.signal])
+  try {
+    // Subscribe before the sync, so that no change is missed in between.
+    const sink: EventSink = { poller: null, hasEarlyEvents: false }
+    const listening = rejectionOf(listen(engine, sink, deps, signal))
+    const { link } = deps.current().state
+    const reading = readCluster(engine, { ...deps, link }, signal)
+    const { snapshot, marks } = await Promise.race([reading, listening])
+    if (outer.aborted) return
+    const poller = new ClusterPoller(engine, deps.scheduler, marks, Date.now())
+    sink.poller = poller
+    deps.onSynced(snapshot, poller)
+    if (sink.hasEarlyEvents) poller.request({ services: true, nodes: true, rest: true })
+    await Promise.race([pollLoop(poller, deps, signal), listening])
+  } finally {
+    inner.abort()
+  }
+}
+
+async function pollLoop(
+  poller: ClusterPoller,
+  deps: SyncClusterStateDeps,
+  signal: AbortSignal,
+): Promise<void> {
+  const isSufficient = (): boolean => deps.current().state.partial !== true || !deps.needsAll()
+  while (!signal.aborted && isSufficient()) {
+    const startedAt = Date.now()
+    const publish = (next: FeedSnapshot): void => {
+      if (signal.aborted) return
+      deps.publish({ ...next, state: { ...next.state, asOf: new Date().toISOString() } })
+    }
+    await poller.poll(() => deps.current(), publish, signal)
+    deps.onPolled()
+    const took = Date.now() - startedAt
+    const baseIntervalMs = deps.isWatched() ? IDLE_POLL_MS : UNWATCHED_POLL_MS
+    const idleIntervalMs = Math.max(baseIntervalMs, deps.current().state.services.size * POLL_MS_PER_SERVICE)
+    const intervalMs = deps.scheduler.isBusy(Date.now()) ? BUSY_POLL_MS : idleIntervalMs
+    const { services, nodes, tasks } = deps.current().state
+    const { waitMs, pauseMs } = delayAfterPoll(took, intervalMs, services.size + nodes.size + tasks.size)
+    await deps.pulse.wait(waitMs, signal)
+    if (!isSufficient()) return
+    // Debounces events, and keeps an expensive poll from repeating immediately.
+    await pause(pauseMs, signal)
+  }
+}
+
+/** Returns two delays before the next poll: `waitMs`, which an event can interrupt, and a fixed `pauseMs`. */
+export function delayAfterPoll(tookMs: number, intervalMs: number, objectCount: number) {
+  const limitMs = Math.min(MAX_POLL_MS, Math.max(MIN_BACKOFF_LIMIT_MS, objectCount * BACKOFF_PER_OBJECT_MS))
+  return {
+    waitMs: Math.min(MAX_POLL_MS, Math.max(intervalMs - tookMs, Math.min(tookMs * 3, limitMs))),
+    pauseMs: Math.max(EVENT_DEBOUNCE_MS, Math.min(tookMs, limitMs)),
+  }
+}
+
+interface EventSink {
+  poller: ClusterPoller | null
+  /** True if an event arrived before the first sync finished. */
+  hasEarlyEvents: boolean
+}
+
+/**
+ * Listens for events. If the stream closes, as when a proxy drops idle connections, it resumes from the last
+ * event. An extra poll covers anything missed, without a full resync.
+ */
+async function listen(
+  engine: Engine,
+  sink: EventSink,
+  deps: SyncClusterStateDeps,
+  signal: AbortSignal,
+): Promise<void> {
+  let last: string | undefined
+  for (let shortStreams = 0, isRetry = false; !signal.aborted; isRetry = true) {
+    let opened: number | null = null
+    const onOpen = (): void => {
+      opened = performance.now()
+      if (isRetry) catchUp(sink, deps, last)
+    }
+    try {
+      for await (const event of streamEvents(engine, signal, { since: last, onOpen })) {
+        last = event.at
+        handleEvent(event, sink, deps)
+      }
+    } catch (error) {
+      // If the stream cannot be opened at all, Docker has a problem, so restart the feed.
+      if (signal.aborted || opened === null) throw error
+    }
+    const openMs = performance.now() - (opened ?? 0)
+    shortStreams = openMs >= STABLE_STREAM_MS ? 0 : shortStreams + 1
+    await pause(Math.min(BASE_BACKOFF_MS * 2 ** shortStreams, MAX_BACKOFF_MS), signal)
+  }
+}
+
+function catchUp(sink: EventSink, deps: SyncClusterStateDeps, last: string | undefined): void {
+  if (last === undefined) deps.onEventsMissed()
+  if (sink.poller === null) sink.hasEarlyEvents = true
+  sink.poller?.request({ services: true, nodes: true, rest: true })
+  deps.pulse.wake()
+}
+
+function handleEvent(event: ScopedEvent, sink: EventSink, deps: SyncClusterStateDeps): void {
+  if (event.scope === 'swarm') deps.onEvent(withoutScope(event))
+  // Containers connect and disconnect constantly, and that does not change the network.
+  if (event.type === 'network' && (event.action === 'connect' || event.action === 'disconnect')) return
+  if (sink.poller === null) sink.hasEarlyEvents = true
+  else schedulePoll(event, sink.poller, deps)
+}
+
+function schedulePoll(event: SwarmEvent, poller: ClusterPoller, deps: SyncClusterStateDeps): void {
+  const now = Date.now()
+  switch (event.type) {
+    case 'service':
+      deps.scheduler.touch(event.actorId, now)
+      poller.request({ services: true })
+      break
+    case 'node':
+      poller.touchNodes(deps.current(), new Set([event.actorId]), now)
+      poller.request({ nodes: true, services: true, rest: true })
+      break
+    case 'network':
+      poller.request({ rest: true })
+      break
+    case 'secret':
+    case 'config':
+    case 'task':
+    case 'record':
+    case 'other':
+      return
+  }
+  deps.pulse.wake()
+}
+
+/** Rejects when the promise does, and never resolves otherwise. */
+const rejectionOf = (promise: Promise<void>): Promise<never> =>
+  promise.then(() => new Promise<never>(() => {}))

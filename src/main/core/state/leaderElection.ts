@@ -1,0 +1,54 @@
+// Managers do not respond during a leader election. These helpers detect that and wait for it.
+import { AppError } from '../../../shared/errors.ts'
+import { retry } from '../jobs/waitUntil.ts'
+
+/** After a manager joins, the others can stall for 90 seconds (Engine 20.10 on a busy host). */
+const ELECTION_TIMEOUT_MS = 120_000
+const RETRY_INTERVAL_MS = 500
+
+/** Whether Docker timed out waiting for the managers (20 s). The request may still have been applied. */
+export const isManagerTimeout = (error: unknown): boolean =>
+  error instanceof Error &&
+  (/deadline ?exceeded/i.test(error.message) ||
+    // Also match a timeout wrapped by `toSwarmError`. Other error codes refer to a different host.
+    (error instanceof AppError && error.code === 'timeout' && isManagerTimeout(error.cause)))
+
+/** Whether the managers report that they have no leader, or time out. */
+export const isLeaderless = (error: unknown): boolean =>
+  isManagerTimeout(error) || (error instanceof AppError && error.code === 'swarm.noQuorum')
+
+/** The timeout for each attempt. A final attempt then runs without a timeout. */
+const ATTEMPT_TIMEOUTS_MS = [2_500, 2_500, 3_000, 4_000]
+
+/**
+ * Repeats a request that gets no response. A request that was forwarded to a dead leader takes 20 s to fail,
+ * although a new leader may be elected after 10 s.
+ * @param request must be read-only and must honor its signal
+ */
+export async function retryIfStalled<T>(
+  request: (signal: AbortSignal) => Promise<T>,
+  signal: AbortSignal,
+): Promise<T> {
+  for (const ms of ATTEMPT_TIMEOUTS_MS) {
+    const limit = AbortSignal.timeout(ms)
+    try {
+      return await request(AbortSignal.any([signal, limit]))
+    } catch (error) {
+      if (signal.aborted || !limit.aborted) throw error
+    }
+  }
+  return request(signal)
+}
+
+/**
+ * Retries while Docker times out waiting for the managers. Fails immediately if the quorum is lost.
+ * @param request must be read-only
+ * @param timeoutMs after this long, Docker's error is thrown
+ */
+export async function retryDuringElection<T>(
+  request: () => Promise<T>,
+  signal: AbortSignal,
+  timeoutMs = ELECTION_TIMEOUT_MS,
+): Promise<T> {
+  return retry(request, { isRetryable: isManagerTimeout, intervalMs: RETRY_INTERVAL_MS, timeoutMs, signal })
+}

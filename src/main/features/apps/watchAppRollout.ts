@@ -1,0 +1,93 @@
+// Waits for a new version to start, and diagnoses a failure using its listening ports and last log lines.
+import type { AppRecord } from '../../../shared/apps/appRecord.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { StepTools } from '../../core/actions/acceptedAction.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
+import { watchServiceUpdate } from '../../core/actions/watchServiceUpdate.ts'
+import type { Follower } from '../../core/actions/follower.ts'
+import { watch, type StepProgress } from '../../core/actions/steps.ts'
+import { isPath } from './healthCheck.ts'
+import { readFailedTaskLog } from './logTail.ts'
+import { diagnosePort, watchPort, type PortFinding } from './watchPort.ts'
+
+export interface NewVersion {
+  readonly service: { readonly id: string; readonly name: string }
+  readonly image: string
+  readonly check: Pick<AppRecord, 'port' | 'healthCheck'>
+  /** True if the service was just created. If false, a failed update is watched until Docker has rolled it back. */
+  readonly isNew: boolean
+}
+
+/** `finding` describes a problem with the app's port. */
+export type StartResult =
+  | { readonly state: 'runs'; readonly finding: PortFinding | null }
+  | { readonly state: 'failed'; readonly finding: PortFinding | null; readonly error: AppError }
+  | { readonly state: 'superseded'; readonly detail: string }
+  | { readonly state: 'stopped' }
+
+export async function* watchAppRollout(
+  { service, image, check, isNew }: NewVersion,
+  stepTools: StepTools,
+  tools: Pick<ActionTools, 'nodeHost'>,
+  stopSignal: AbortSignal,
+): AsyncGenerator<StepProgress, StartResult> {
+  // An empty health check marks an app that serves no requests.
+  const port = check.healthCheck === '' ? null : check.port
+  const ports = watchPort({ id: service.id, image, port }, stepTools, tools)
+  const follower = watchServiceUpdate(service.id, false)
+  const poll: Follower['poll'] = async (...stepTools) => {
+    const status = await follower.poll(...stepTools)
+    const { done, total } = status.progress ?? { done: 0, total: 0 }
+    if (status.state !== 'running' || done === total || !ports.failsCheck) return status
+    const finding = port === null ? null : diagnosePort(ports.listeners, port)
+    return { ...status, detail: `${status.detail}. ${finding?.text ?? describePendingCheck(check)}` }
+  }
+  try {
+    const watchSignal = isNew ? AbortSignal.any([stopSignal, ports.wrongPortSignal]) : stopSignal
+    const outcome = yield* watch(stepTools, watchSignal, { ...follower, poll })
+    if (stopSignal.aborted) return { state: 'stopped' }
+    if (outcome?.state === 'superseded') return { state: 'superseded', detail: outcome.detail }
+    if (outcome?.state === 'converged') await ports.settled(stopSignal)
+    const finding = port === null ? null : diagnosePort(ports.listeners, port)
+    if (outcome?.state === 'converged') return { state: 'runs', finding }
+    if (finding !== null) {
+      const error = new AppError('engine.failed', `${finding.text}.`, { hint: portHint(finding) })
+      return { state: 'failed', finding, error }
+    }
+    const reason = outcome?.detail ?? 'failed to start'
+    const lastLines = await readFailedTaskLog(await stepTools.engine(stopSignal), service.id, stopSignal)
+    yield { detail: reason, log: lastLines }
+    const output = lastLines.length === 0 ? '' : `Last output: ${lastLines.join(' ⏎ ').slice(-600)}`
+    const error = /unhealthy container/.test(reason)
+      ? new AppError(
+          'engine.failed',
+          `${service.name} fails its health check: ${describeFailedCheck(check)}.`,
+          {
+            hint: `Fix the app, or change the health check in its settings. ${output}`.trimEnd(),
+          },
+        )
+      : new AppError('engine.failed', `${service.name}: ${reason}.`, output === '' ? {} : { hint: output })
+    return { state: 'failed', finding, error }
+  } finally {
+    ports.stop()
+  }
+}
+
+/** If the app has no health check configured, the failing check must be the image's. */
+function describeFailedCheck({ healthCheck, port }: NewVersion['check']): string {
+  if (healthCheck === undefined) return 'the check built into its image'
+  return isPath(healthCheck)
+    ? `GET ${healthCheck} on port ${port} has not succeeded`
+    : `“${healthCheck}” has failed`
+}
+
+function describePendingCheck(check: NewVersion['check']): string {
+  const { healthCheck = 'port' } = check
+  if (healthCheck === 'port') return 'The health check has not passed yet'
+  return `${describeFailedCheck(check)} ${isPath(healthCheck) ? 'yet' : 'so far'}`
+}
+
+const portHint = ({ instead }: PortFinding): string =>
+  instead === null
+    ? 'Set the port that the app listens on. If it serves no requests, leave its health check empty.'
+    : `Set its port to ${instead}.`

@@ -1,0 +1,128 @@
+// Finds the route for a request, runs it and sends the response. The token, Host and Origin are already checked.
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { Client } from '../../../shared/contract/index.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { asAppError } from '../../../shared/rpc/dispatch.ts'
+import { recordOf, textOf } from '../../../shared/util/json.ts'
+import type { Log } from '../../core/deps.ts'
+import { readBody } from './request.ts'
+import { type RestResponse, sendData, sendError, sendText } from './response.ts'
+import type { Route } from './route.ts'
+import { routes } from './routes.ts'
+
+/** Never rejects. */
+export async function handleRestRequest(
+  client: Client,
+  log: Log,
+  request: IncomingMessage,
+  response: ServerResponse,
+  url: URL,
+): Promise<void> {
+  const disconnected = new AbortController()
+  response.once('close', () => disconnected.abort())
+  try {
+    const { route, params } = findRoute(
+      request.method === 'HEAD' ? 'GET' : (request.method ?? ''),
+      url.pathname,
+    )
+    const result = await route.run({
+      client,
+      query: url.searchParams,
+      param: (name) => params[name] ?? '',
+      body: route.method === 'GET' ? {} : await readBody(request, route.maxBodyBytes),
+      signal: disconnected.signal,
+    })
+    const page = route.method === 'GET' ? paginate(result, url.searchParams) : result
+    if (page.kind === 'text') await sendText(response, page.chunks)
+    else await sendData(response, route.status ?? 200, page.data, page.extra)
+  } catch (error) {
+    if (disconnected.signal.aborted) return
+    const appError = asAppError(error, `${request.method} ${url.pathname}`)
+    // The client already logs unexpected errors from contract methods. This logs errors from route code.
+    if (appError !== error) log('error', appError.message, { error })
+    if (error instanceof MethodNotAllowed) response.setHeader('allow', error.allowed.join(', '))
+    // The unread part of the body must not be parsed as the next request.
+    if (!request.complete) response.setHeader('connection', 'close')
+    if (!response.headersSent) return sendError(response, appError)
+    response.end(`# ${appError.message} ${appError.hint}\n`, () => response.destroy())
+  }
+}
+
+/** Carries the methods for the Allow header. */
+class MethodNotAllowed extends AppError {
+  readonly allowed: readonly string[]
+  constructor(method: string, path: string, allowed: readonly string[]) {
+    super('rest.methodNotAllowed', `${path} does not support ${method}.`)
+    this.allowed = allowed
+  }
+}
+
+function findRoute(
+  method: string,
+  path: string,
+): { readonly route: Route; readonly params: Readonly<Record<string, string>> } {
+  const segments = splitPath(path)
+  const found = routes.flatMap((route) => {
+    const params = match(route.path.split('/').slice(1), segments)
+    return params === null ? [] : [{ route, params }]
+  })
+  const chosen = found.find(({ route }) => route.method === method)
+  if (chosen !== undefined) return chosen
+  if (found.length > 0) {
+    throw new MethodNotAllowed(
+      method,
+      path,
+      found.map(({ route }) => route.method),
+    )
+  }
+  throw new AppError('rest.unknownRoute', `The route ${path} does not exist in this version of Swarmdeck.`)
+}
+
+function splitPath(path: string): readonly string[] {
+  try {
+    return path.replace(/\/$/, '').split('/').slice(1).map(decodeURIComponent)
+  } catch (cause) {
+    throw new AppError('input.invalid', 'The path is not correctly URL-encoded.', { cause })
+  }
+}
+
+function match(pattern: readonly string[], segments: readonly string[]): Record<string, string> | null {
+  if (pattern.length !== segments.length) return null
+  const params: Record<string, string> = {}
+  for (const [index, expected] of pattern.entries()) {
+    const segment = segments[index] ?? ''
+    if (expected.startsWith(':') && segment !== '') params[expected.slice(1)] = segment
+    else if (expected !== segment) return null
+  }
+  return params
+}
+
+/**
+ * Pagination for lists: `?limit=N`, then `?limit=N&after=NEXT`.
+ * Returns the response unchanged if it is not a list or if neither parameter is set.
+ * @throws AppError `input.invalid`
+ */
+function paginate(response: RestResponse, query: URLSearchParams): RestResponse {
+  const [limit, after] = [query.get('limit'), query.get('after')]
+  if (response.kind !== 'data' || !Array.isArray(response.data) || (limit === null && after === null))
+    return response
+  const all: readonly unknown[] = response.data
+  const pageSize = limit === null ? all.length : Number(limit)
+  if (limit !== null && !/^[1-9]\d*$/.test(limit))
+    throw new AppError('input.invalid', 'Enter a whole number of 1 or more.', { field: 'limit' })
+  const from = after === null ? 0 : all.findIndex((item, index) => cursorOf(item, index) === after) + 1
+  if (after !== null && from === 0)
+    throw new AppError('input.invalid', `${after} is no longer in this list.`, {
+      field: 'after',
+      hint: 'Start again from the first page, without the after parameter.',
+    })
+  const data = all.slice(from, from + pageSize)
+  if (from + pageSize >= all.length) return { ...response, data }
+  return { ...response, data, extra: { ...response.extra, next: cursorOf(data.at(-1), from + pageSize - 1) } }
+}
+
+/** An item's cursor is its ID, falling back to its name and then to its position. */
+function cursorOf(item: unknown, index: number): string {
+  const { id, name } = recordOf(item)
+  return textOf(id) || textOf(name) || String(index + 1)
+}

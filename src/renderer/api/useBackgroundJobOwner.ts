@@ -1,0 +1,11 @@
+// If two Swarmdeck processes share a data folder, only one of them records metrics and evaluates alerts.
+import { useQuery } from '@tanstack/react-query'
+import { useClient } from './ApiProvider.tsx'
+import { backgroundQuery } from './queries.ts'
+
+/** Returns the name of the process that runs background jobs, such as `the browser host`. Null if no other process runs them. */
+export function useBackgroundJobOwner(): string | null {
+  const { data } = useQuery(backgroundQuery(useClient()))
+  if (data === undefined || data.here || data.by === null) return null
+  return data.by === 'desktop' ? 'the desktop app' : 'the browser host'
+}

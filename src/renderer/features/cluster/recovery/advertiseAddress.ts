@@ -1,0 +1,28 @@
+import type { Connection } from '../../../../shared/model/connection.ts'
+
+/**
+ * Suggests the connection's address if the host itself has that address. Otherwise, such as behind NAT,
+ * suggests the host's first address. Returns an empty string if there is no candidate.
+ * @param hostAddresses the host's IP addresses, best candidate first. Empty if unknown.
+ */
+export function suggestAdvertiseAddress(
+  { endpoint }: Pick<Connection, 'endpoint'>,
+  hostAddresses: readonly string[],
+): string {
+  const connectionHost = endpoint.kind === 'ssh' || endpoint.kind === 'tls' ? endpoint.host : ''
+  if (hostAddresses.length > 0)
+    return hostAddresses.includes(connectionHost) ? connectionHost : (hostAddresses[0] ?? '')
+  return isAddress(connectionHost) && !isLoopback(connectionHost) ? connectionHost : ''
+}
+
+/** IPv4 or IPv6, in brackets or not. */
+const isAddress = (host: string): boolean =>
+  /^\d{1,3}(\.\d{1,3}){3}$/.test(host) || /^\[?[0-9a-f:]*:[0-9a-f:.]*\]?$/i.test(host)
+const isLoopback = (host: string): boolean => host.startsWith('127.') || host === '::1'
+
+/** Strips the port from `10.0.0.11:2377` or `[fd00::1]:2377`. */
+export function hostOf(address: string): string {
+  const bracketed = /^\[(.+)\](?::\d+)?$/.exec(address)
+  if (bracketed !== null) return bracketed[1] ?? address
+  return address.split(':').length === 2 ? (address.split(':', 1)[0] ?? address) : address
+}

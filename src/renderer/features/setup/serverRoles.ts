@@ -1,0 +1,95 @@
+// Resolves each server's role and describes the resulting fault tolerance.
+import { majority } from '../../../shared/swarm/majority.ts'
+import type { MachinePlan, Setup, SetupChoices } from '../../../shared/model/setup.ts'
+import { formatPlural } from '../../ui/format.ts'
+import type { Status } from '../../ui/status.ts'
+
+/** Returns a server's role and advertise address. Defaults to the recommended role. */
+export const planOf = ({ choices, recommendation }: Setup, id: string): MachinePlan =>
+  choices.plans[id] ?? {
+    role: recommendation.managers.includes(id) ? 'manager' : 'worker',
+    advertise: null,
+  }
+
+/** Returns server IDs in list order. */
+export const managersOf = (setup: Setup): readonly string[] =>
+  setup.choices.machines.flatMap(({ id }) => (planOf(setup, id).role === 'manager' ? [id] : []))
+
+/** Updates one server's plan. Also saves the other servers' roles, so that a new recommendation cannot change them. */
+export function withPlan(setup: Setup, id: string, patch: Partial<MachinePlan>): Pick<SetupChoices, 'plans'> {
+  const plans = Object.fromEntries(setup.choices.machines.map((each) => [each.id, planOf(setup, each.id)]))
+  return { plans: { ...plans, [id]: { ...planOf(setup, id), ...patch } } }
+}
+
+/** The server that creates the swarm. Null if it is not known yet or the swarm already exists. */
+export const findFirstManager = ({ steps }: Setup): string | null =>
+  steps.find(({ commands }) => commands.some((line) => line.includes('swarm init')))?.machineId ?? null
+
+export interface ManagerSummary {
+  readonly status: Status
+  readonly title: string
+  readonly description: string
+}
+
+/** @param existing node counts of the existing swarm */
+export function summarizeManagers(
+  setup: Setup,
+  existing: { readonly managers: number; readonly workers: number },
+): ManagerSummary {
+  const chosen = managersOf(setup)
+  const total = chosen.length + existing.managers
+  const machines = setup.choices.machines.length + existing.managers + existing.workers
+  const { recommendation } = setup
+  const isRecommended =
+    chosen.length === recommendation.managers.length &&
+    chosen.every((id) => recommendation.managers.includes(id))
+  if (total === 0)
+    return {
+      status: 'bad',
+      title: 'No manager',
+      description: 'A swarm needs at least one manager. Choose one in the server list.',
+    }
+  const summary = (status: Status, title: string, sentence: string): ManagerSummary => ({
+    status,
+    title,
+    description: isRecommended && recommendation.text !== '' ? recommendation.text : sentence,
+  })
+  const tolerated = total - majority(total)
+  const title =
+    tolerated === 0
+      ? 'No fault tolerance'
+      : tolerated === 1
+        ? 'Tolerates 1 manager failure'
+        : `Tolerates ${tolerated} manager failures`
+  if (total === 1)
+    return machines < 3
+      ? summary(
+          'idle',
+          'One manager',
+          'If it goes down, services keep running but you cannot change anything.',
+        )
+      : summary(
+          'warn',
+          title,
+          'If the only manager goes down, nothing can be changed or rescheduled. Choose three managers.',
+        )
+  if (total % 2 === 0)
+    return summary(
+      'warn',
+      title,
+      `${total} managers tolerate no more failures than ${total - 1}. Choose an odd number.`,
+    )
+  if (total > 7)
+    return summary(
+      'warn',
+      title,
+      'More than 7 managers slow down every change. Five are enough to tolerate two failures.',
+    )
+  return summary(
+    'ok',
+    title,
+    machines === total
+      ? `All ${total} servers are managers. They also run services.`
+      : `Changes need a majority (quorum): ${majority(total)} of ${formatPlural(total, 'manager')} must be up.`,
+  )
+}
