@@ -1,5 +1,5 @@
-// The global style sheets in load order, imported once by main.tsx. Mantine's use a cascade layer (`.layer.css`), so CSS
-// modules override them regardless of specificity.
+// The global style sheets in load order, imported once by main.tsx. The Mantine styles are in a cascade layer
+// (`.layer.css`), so CSS modules override them regardless of specificity.
 import '@fontsource-variable/inter/index.css'
 import '@fontsource-variable/jetbrains-mono/index.css'
 import '@mantine/core/styles.layer.css'

@@ -195,7 +195,7 @@ export const theme = createTheme({
     Modal: Modal.extend({
       defaultProps: {
         centered: true,
-        // The document never scrolls, and locking it makes Chromium recalculate all styles.
+        // A scroll lock is unnecessary because the document never scrolls, and it makes Chromium recalculate all styles.
         lockScroll: false,
         radius: 'lg',
         size: 520,

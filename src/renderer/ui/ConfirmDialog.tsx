@@ -1,4 +1,4 @@
-// A standalone confirmation dialog. Cluster actions open theirs through `useActionDialog`.
+// A standalone confirmation dialog. To confirm a cluster action, use `useActionDialog` instead.
 import { Modal } from '@mantine/core'
 import { ConfirmForm, type ConfirmFormProps } from './ConfirmForm.tsx'
 

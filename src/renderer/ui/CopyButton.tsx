@@ -7,7 +7,7 @@ export interface CopyButtonProps {
   readonly text: string
   /** The accessible name, such as `Copy command`. */
   readonly label: string
-  /** `icon` (default), or the label as text. */
+  /** `icon` (default) renders an icon button. `text` shows the label as the button's text. */
   readonly variant?: 'icon' | 'text'
   readonly size?: 'xs' | 'sm'
 }

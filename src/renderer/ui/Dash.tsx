@@ -17,7 +17,7 @@ export function Dash({ label }: DashProps) {
 /** A dash for a value that could not be read. A tooltip shows the reason on hover and focus. */
 export function UnknownValue({ reason }: { readonly reason: string }) {
   return (
-    // A button makes it reachable by keyboard in tables, where only the active row's controls are focusable.
+    // Use a button, so that keyboard users can reach the tooltip in tables, where only controls take focus.
     <button type="button" className={classes.unknown} data-tip={reason} aria-label={`Unknown: ${reason}`}>
       –
     </button>

@@ -15,9 +15,9 @@ export interface DetailHeaderProps {
   /** An intermediate breadcrumb, such as a task's service. */
   readonly parent?: Crumb
   readonly title: ReactNode
-  /** A `Pill`. */
+  /** A status badge, rendered with the `Pill` component. */
   readonly pill?: ReactNode
-  /** Links to the object's pages. */
+  /** Tabs that link to the object's subpages. */
   readonly tabs?: ReactNode
   readonly note?: ReactNode
   readonly actions?: ReactNode

@@ -82,7 +82,7 @@ export function MoreFacets({ facets }: { readonly facets: readonly FacetChoice[]
 }
 
 export interface FacetChoice extends Omit<FacetGroupProps, 'total' | 'options'> {
-  /** Computed lazily, because there may be thousands. */
+  /** Returns the filter's options. They are computed on demand, because there may be thousands. */
   readonly options: () => readonly FacetOption[]
 }
 

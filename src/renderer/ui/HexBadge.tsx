@@ -12,7 +12,7 @@ export interface HexBadgeProps {
   /** Null hides the icon while the status is unknown. */
   readonly status: Status | null
   readonly selected?: boolean
-  /** Height in pixels: 34 on the rail (default), 40 on cards. */
+  /** Height in pixels: 34 in the cluster switcher (default), 40 on cards. */
   readonly size?: number
   /** The background behind the badge, used for the ring around the status icon. */
   readonly background?: 'rail' | 'surface'

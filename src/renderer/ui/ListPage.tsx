@@ -7,7 +7,7 @@ export interface ListPageProps<Row extends object>
   readonly title: string
   /** The table's accessible name, and the storage key for its hidden columns. Defaults to the title. */
   readonly label?: string
-  /** Changing it remounts only the table, for example to apply new column defaults. */
+  /** Changing this key remounts the table but not the page, for example to apply new column defaults. */
   readonly tableKey?: string
   readonly className?: string | undefined
   /** Shown below the table. */

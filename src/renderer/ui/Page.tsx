@@ -5,7 +5,7 @@ import { ErrorNotice } from './ErrorNotice.tsx'
 import classes from './Page.module.css'
 
 export interface PageProps {
-  /** By default a page fits the window, and only its table, log or body scrolls. With this, the whole page scrolls. */
+  /** If true, the whole page scrolls. By default, the page fits the window and only its main content scrolls. */
   readonly scrolls?: boolean | undefined
   readonly className?: string | undefined
   readonly children?: ReactNode

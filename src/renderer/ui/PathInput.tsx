@@ -16,7 +16,7 @@ export interface PathInputProps extends Pick<TextInputProps, 'description' | 'er
   readonly 'data-autofocus'?: boolean | undefined
 }
 
-/** Returns the native file picker. Null in a browser or for an always-on host, whose paths are on another machine. */
+/** Returns the native file picker, or null in a browser or while connected to a remote Swarmdeck host. */
 export function usePathChooser(): DesktopClient['choosePath'] | null {
   const desktop = useDesktop()
   return useActiveHost() === null && desktop !== null ? desktop.client.choosePath : null

@@ -1,4 +1,5 @@
-// A small bar of running versus desired replicas. It always includes the count, because its contrast is deliberately below 3:1.
+// A small bar of running versus desired replicas. The bar has low contrast by design (below 3:1), so the count is
+// always shown as text too.
 import classes from './ReplicaBar.module.css'
 
 export interface ReplicaBarProps {

@@ -7,7 +7,7 @@ type DataAttributes = Readonly<Record<`data-${string}`, string | boolean | undef
 export interface SimpleColumn<Row> {
   /** If no column has a label, the table has no header row. */
   readonly label?: ReactNode
-  /** Only screen readers get the label. */
+  /** If true, the label is visually hidden but available to screen readers. */
   readonly unlabelled?: boolean
   readonly tooltip?: string
   readonly render: (row: Row, index: number) => ReactNode

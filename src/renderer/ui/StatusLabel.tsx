@@ -8,7 +8,7 @@ export interface StatusLabelProps {
   readonly status: Status
   readonly children: ReactNode
   readonly size?: number
-  /** Also colors the `ok` label, for example next to a heading. */
+  /** If true, the label is colored even for the `ok` status, for example next to a heading. */
   readonly strong?: boolean
 }
 

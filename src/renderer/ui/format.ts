@@ -101,7 +101,7 @@ export interface ImageParts {
   readonly name: string
   /** Excludes the colon. Empty if absent. */
   readonly tag: string
-  /** The first seven characters. Empty if the image is not pinned. */
+  /** The first seven characters of the digest. Empty if the image reference has no digest. */
   readonly digest: string
 }
 

@@ -42,7 +42,10 @@ export function openDialog(title: string, content: (control: DialogControl) => R
   })
 }
 
-/** A dialog restores focus when it closes. A menu item no longer exists by then, so focus the menu's button first. */
+/**
+ * Moves focus from a menu item to the button that opened the menu. A closing dialog returns focus to the
+ * previously focused element, and the menu item no longer exists by then.
+ */
 function focusMenuButton(): void {
   const button = document.activeElement?.closest('[role="menu"]')?.getAttribute('aria-labelledby')
   if (button) document.getElementById(button)?.focus()

@@ -26,7 +26,7 @@ const healthLabels: Readonly<Record<ServiceHealth, LabeledStatus>> = {
 
 export const healthStatus = (health: ServiceHealth): LabeledStatus => healthLabels[health]
 
-/** `Down` if the service should be running but no task is. Otherwise its health. */
+/** Returns `Down` if the service should be running but has no running tasks, and its health status otherwise. */
 export function serviceStatus(service: Parameters<typeof serviceSeverity>[0]): LabeledStatus {
   const isDown = service.health !== 'crashLooping' && serviceSeverity(service) === 'critical'
   return isDown ? { status: 'bad', word: 'Down' } : healthLabels[service.health]

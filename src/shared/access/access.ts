@@ -1,5 +1,5 @@
-// Permissions of a browser host token: its role, and the clusters and stacks it is limited to. Each call
-// declares its requirement (`contract/define.ts`), and `rpc/dispatch.ts` checks it for pages and scripts alike.
+// The permissions of an access token: its role, and the clusters and stacks it is limited to. Each API call
+// declares the access it requires (`contract/define.ts`), and `rpc/dispatch.ts` enforces it for the UI and scripts.
 import { z } from 'zod'
 import { AppError } from '../errors.ts'
 import type { OwnStacks } from './stackScope.ts'
@@ -18,7 +18,7 @@ export interface AccessRequirement {
   readonly clusters?: 'all' | 'none' | readonly string[]
 }
 
-/** Resources that calls identify by ID alone, without a cluster. */
+/** The kinds of resources for which an API call passes only an ID, without a cluster. */
 export type ResourceKind = 'operation' | 'terminal' | 'forward' | 'rule' | 'alert' | 'revision'
 /** Returns the access required to use all of these resources. Unknown IDs require nothing. */
 export type FindRequirement = (kind: ResourceKind, ids: readonly (string | number)[]) => AccessRequirement

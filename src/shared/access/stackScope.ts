@@ -1,5 +1,5 @@
-// Calls and actions declare the resources they touch, so that stack-scoped tokens can be checked. Those tokens
-// are denied anything that has no such declaration.
+// API calls and actions declare which resources they affect, so that access can be checked for stack-scoped
+// tokens. A stack-scoped token cannot use a call or action that has no such declaration.
 import type { ResourceKind } from './access.ts'
 import type { SwarmObject } from '../model/swarmObject.ts'
 
@@ -28,7 +28,8 @@ export const serviceOfTask = (name: string): StackResource[] =>
 export interface OwnStacks {
   readonly names: ReadonlySet<string>
   /**
-   * Looks up the owners in the cluster. A resource shared with other stacks can be viewed but not changed.
+   * Checks access by looking up which stacks own the resources. A resource that is shared with a stack outside
+   * the token's scope can be viewed but not changed.
    * @throws AppError `engine.notFound` for a resource that the token cannot see, or `access.denied`
    */
   check(
@@ -37,7 +38,7 @@ export interface OwnStacks {
     mode: AccessMode,
     signal: AbortSignal,
   ): Promise<void>
-  /** Filters history lists without querying the cluster. Deleted resources are matched by name. */
+  /** Whether the resources are in scope, without querying the cluster. Deleted resources are matched by name. */
   has(connectionId: string | null, resources: StackResources): boolean
 }
 export type AccessMode = 'see' | 'change'
@@ -47,7 +48,7 @@ export const isIn = (
   { stack }: { readonly stack: string | null },
 ): boolean => stack !== null && names.has(stack)
 
-/** Viewing a resource requires one of its owners to be in scope. Changing it requires all of them. */
+/** To view a resource, the token must cover at least one stack that owns it. To change it, it must cover all. */
 export function canUseResource(
   scope: Pick<OwnStacks, 'names'>,
   owners: readonly { readonly stack: string | null }[],

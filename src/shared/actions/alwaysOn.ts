@@ -1,11 +1,11 @@
 import { z } from 'zod'
 import { describeAction, labelsFor } from './describeAction.ts'
 
-/** Adds the cluster to the always-on host, and hands its rules over. */
+/** Adds the cluster to the always-on Swarmdeck host, and transfers the cluster's automation rules to that host. */
 export const moveToHost = describeAction(
   z.object({
     kind: z.literal('alwaysOn.move'),
-    /** False keeps the heartbeat on this computer. */
+    /** If false, this computer continues to send the heartbeat instead of the always-on host. */
     heartbeat: z.boolean().default(true),
     /** If true, only resumes an interrupted transfer of rules. */
     resume: z.boolean().default(false),

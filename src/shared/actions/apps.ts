@@ -43,8 +43,8 @@ const settingsFields = {
   /** ID of the build node. If empty, the node of an earlier build is used, or else a node with spare capacity. */
   buildOn: z.string().max(64).optional(),
   /**
-   * Prefix for pushed images, such as `registry.example.com/shop`. If empty, images go to the built-in registry,
-   * or are copied over the node connections if there is none.
+   * Prefix for pushed images, such as `registry.example.com/shop`. If empty, images go to the built-in registry.
+   * If that registry is not set up, images are copied directly to the nodes.
    */
   registry: imagePrefix.optional(),
   /** Values for `RUN --mount=type=secret,id=NAME`. An empty value keeps the stored one. */
@@ -66,14 +66,14 @@ const settingsFields = {
     .int()
     .refine((bytes) => bytes === 0 || bytes >= MIN_MEMORY_BYTES, 'Docker requires a limit of at least 6 MiB.')
     .optional(),
-  /** An HTTP path such as `/healthz`, a command, or `port` (default) to check for a listener. Empty for none. */
+  /** An HTTP path such as `/healthz`, a command, or `port` (default) to check that the port is open. Empty for none. */
   healthCheck: z
     .string()
     .trim()
     .max(2000)
     .regex(/^[^\0\r\n]*$/, 'Enter a path or a single-line command.')
     .optional(),
-  /** `password` belongs to `user`. An empty password keeps the current one. */
+  /** `password` is the basic auth password for `user`. If it is empty, the current password is kept. */
   address: appAddress.extend({ password: z.string().max(72).default('') }).optional(),
 }
 
@@ -91,7 +91,7 @@ const maskSecretFields = <T extends SecretFields>(request: T): T => ({
     : { address: { ...request.address, password: request.address.password && '…' } }),
 })
 
-/** Builds the context from `apps.look`, distributes the image, and creates or updates the service. */
+/** Builds an image from the context that `apps.look` prepared, distributes it, and creates or updates the service. */
 export const deployApp = describeAction(
   z.object({
     kind: z.literal('app.deploy'),
@@ -105,7 +105,7 @@ export const deployApp = describeAction(
     dockerfile: z.string().min(1).max(100_000),
     /** Reuses the edited Dockerfile for later versions. */
     keepsDockerfile: z.boolean().default(false),
-    /** Commits and pushes the Dockerfile first, then builds that commit. Only for repositories without one. */
+    /** Commits and pushes the Dockerfile, then builds that commit. Only for repositories that have no Dockerfile. */
     saveDockerfile: z.boolean().optional(),
     port: z.number().int().min(1).max(65_535),
     /** Unchanged if omitted. A new app gets the default replica count and no variables. */
@@ -123,11 +123,11 @@ export const deployApp = describeAction(
     autoDeploy: z.boolean().optional(),
     /** A shell command that runs once in the new image before the rollout; empty for none. Unchanged if omitted. */
     before: preDeployCommand.optional(),
-    /** Starts new versions as a canary that gets traffic only on request. Unchanged if omitted. */
+    /** Starts each new version as a canary with no traffic until the user switches to it. Unchanged if omitted. */
     blueGreen: z.boolean().optional(),
     /** Set by `app.preview` to mark the app as a preview. Unchanged if omitted. */
     preview: previewMark.optional(),
-    /** An automatic deployment is rejected if a deployment of this commit was already started. */
+    /** True for an automatic deployment, which is rejected if a deployment of this commit was already started. */
     automatic: z.boolean().default(false),
     acceptDataLoss,
   }),
@@ -171,7 +171,7 @@ export const splitTraffic = describeAction(
     app: appName,
     /** The canary's share of all requests. */
     percent: z.number().int().min(0).max(100),
-    /** Increases the share automatically every ten minutes. */
+    /** If true, the canary's share of traffic increases automatically every ten minutes. */
     grows: z.boolean().default(false),
     /** The reason for an automatic change, such as a failure. */
     why: z.string().max(300).default(''),
@@ -202,7 +202,7 @@ export const finishCanary = describeAction(
   },
 )
 
-/** Removes the service, the images of all versions, and the previews. A preview's own volumes are removed too. */
+/** Removes the app's service, images and previews. Volumes that were created for a preview are removed too. */
 export const removeApp = describeAction(
   z.object({
     kind: z.literal('app.remove'),

@@ -14,22 +14,22 @@ const formatItemCount = (length: number): string => (length === 1 ? '1 item' : `
 export const backUpData = describeAction(
   z.object({
     kind: z.literal('backup.create'),
-    /** If empty, all volumes and databases that are in use and not excluded. */
+    /** The data to back up. An empty list selects all volumes and databases that are in use and not excluded. */
     sources: z.array(dataSource).max(2000),
     /** If `sources` is empty, backs up only the data that this stack uses when the action runs. */
     stack: reference.optional(),
     /**
-     * Other services selected along with `sources`. Their unsupported mounts and unreachable nodes are
-     * reported, but their data is not added.
+     * Services that the user selected in addition to `sources`. Listing a service here does not back up its data,
+     * but its unsupported mounts and unreachable nodes are reported.
      */
     reportedServices: z.array(reference).max(2000).optional(),
     destination: reference,
     /**
-     * The retention policy. A rule prunes only its own backups, and keeps 7 by default. A manual backup prunes older
-     * manual backups only if this is set.
+     * The retention policy. An automation rule prunes only the backups that it created, and keeps 7 by default.
+     * A manual backup prunes older manual backups only if a policy is given.
      */
     keep: retentionPolicy.optional(),
-    /** In a rule: how often a new backup of each database is test-restored. The default is 7; 0 turns the test off. */
+    /** Days between test restores of each database, for automation rules only. Defaults to 7; 0 disables the tests. */
     testEveryDays: z.number().int().min(0).max(365).optional(),
     /** What happens to tasks that write to a volume during its backup. Databases keep running while they are dumped. */
     meanwhile: z.enum(['run', 'pause', 'stop']).default('run'),
@@ -56,7 +56,7 @@ export const backUpData = describeAction(
   },
 )
 
-/** Restores into a temporary container without a network and checks the contents. Rules use `copy: 'newest'`. */
+/** Verifies a backup by restoring it into a temporary offline container. Automation rules use `copy: 'newest'`. */
 export const testBackup = describeAction(z.object({ kind: z.literal('backup.test'), ...backupFields }), {
   isShared: true,
   verb: () => 'Test the backup of',
@@ -80,7 +80,7 @@ export const restoreBackup = describeAction(
       /** The current data is preserved in a separate volume. */
       z.object({ kind: z.literal('inPlace') }),
     ]),
-    /** Also writes the new volume and constraints of moved services to their stack files, if known. */
+    /** If services switch to a new volume, also updates the volume and constraints in their stack files, if available. */
     stackFile: z.boolean().default(true),
     acceptDataLoss,
   }),

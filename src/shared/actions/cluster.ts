@@ -33,7 +33,7 @@ const defaultListen = '0.0.0.0:2377'
 /** The real token is shown only on request. */
 export const maskedToken = 'SWMTKN-1-…'
 
-/** The target is generic because the swarm's ID and name are unknown until Docker responds. */
+/** Names the target just `swarm`, because the swarm's ID and name are unknown until Docker responds. */
 const describeSwarmAction = (title: string, clause: string): ActionLabels =>
   labelsFor('cluster')('swarm', title, clause)
 const withoutKey = <T extends { readonly key?: string | undefined }>(request: T): T =>
@@ -131,7 +131,7 @@ export const forceNewCommand = (advertiseAddr: string | undefined): string =>
 
 /**
  * Forces a new cluster on a manager whose certificate has expired. Docker allows this only if the engine is not
- * in a swarm, so the membership file is moved away. The Raft state stays in the folder.
+ * in a swarm, so `docker-state.json` is moved out of the swarm directory. The Raft state stays in place.
  */
 export const forceExpiredCommands = (advertiseAddr: string | undefined): string[] => [
   stopEngineCommand,
@@ -140,7 +140,7 @@ export const forceExpiredCommands = (advertiseAddr: string | undefined): string[
   forceNewCommand(advertiseAddr),
 ]
 
-/** POST /swarm/join on the connected engine. The token never leaves main unmasked. */
+/** POST /swarm/join on the connected engine. The main process masks the join token wherever it is shown. */
 export const joinSwarm = describeAction(
   z.object({
     kind: z.literal('swarm.join'),
@@ -242,7 +242,7 @@ export const leaveSwarm = describeAction(
   },
 )
 
-/** POST /swarm/unlock. Defaults to the stored key. */
+/** POST /swarm/unlock. If `key` is omitted, the stored unlock key is used. */
 export const unlockSwarm = describeAction(
   z.object({ kind: z.literal('swarm.unlock'), key: unlockKeyText.optional() }),
   {
@@ -392,8 +392,8 @@ export const backUpSwarm = describeAction(
 )
 
 /**
- * Starts Docker on a manager over its node connection, which works even if the swarm is down. `node` is the ID
- * and `name` is for display. Use `restart` if Docker is running but not participating in the swarm.
+ * Starts Docker on a manager over a direct connection, which works even if the swarm is down. `node` is the
+ * node ID and `name` is for display. Use `restart` if Docker is running but not participating in the swarm.
  */
 export const startEngine = describeAction(
   z.object({
@@ -417,8 +417,8 @@ export const startEngine = describeAction(
 )
 
 /**
- * Updates a manager's address in the Raft state by having another node demote and promote it. A restore on a
- * different server leaves the old address there.
+ * Updates a manager's address in the Raft state by having another node demote and promote it. This is needed
+ * after restoring a backup on a different server, because the Raft state still has the old address.
  */
 export const renewAddress = describeAction(
   z.object({ kind: z.literal('swarm.renewAddress'), node: reference }),
@@ -456,7 +456,7 @@ export const restoreSwarm = describeAction(
       stopEngineCommand,
       `sudo mv ${rootDir}/swarm ${rootDir}/swarm.before-restore`,
       shellLine(['sudo', 'tar', '-C', rootDir, '-xzf', `${backup}.tar.gz`]),
-      // Otherwise Docker rejoins the old swarm first and picks up the changes made after the backup.
+      // If this file remained, Docker would rejoin the old swarm and pick up changes made after the backup.
       `sudo rm ${rootDir}/swarm/docker-state.json`,
       startEngineCommand,
       forceNewCommand(advertiseAddr),

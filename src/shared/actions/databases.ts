@@ -10,7 +10,7 @@ import { volumeName } from './storage.ts'
 
 const onService = labelsFor('service')
 
-/** Leaves room for the name of the derived secret, which is limited to 64 characters. */
+/** The length is limited because a secret is named after the database, and secret names allow only 64 characters. */
 const databaseName = z
   .string()
   .trim()
@@ -59,7 +59,7 @@ export const addDatabase = describeAction(
   },
 )
 
-/** Gives an app the network and the variables of a database that no other app is attached to. */
+/** Attaches a database to an app by adding its network and variables. No other app may be attached to it. */
 export const attachDatabase = describeAction(
   z.object({
     kind: z.literal('database.attach'),

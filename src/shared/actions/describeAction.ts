@@ -52,7 +52,7 @@ export interface ActionDescription<Parsed, Input = Parsed> {
   readonly offers?: readonly Offer<Input>[]
   /** Whether an automation rule may run the action repeatedly. */
   readonly repeats?: boolean
-  /** Whether a rule may store this action's secrets. They are masked for viewers. */
+  /** Whether an automation rule may store this action's secrets. They are masked for users with the Viewer role. */
   readonly storesSecretsInRule?: boolean
   /** The minimum role. Default: operator. */
   readonly role?: Role
@@ -89,7 +89,7 @@ export function describeAction<Schema extends AnyAction>(
 /** The ID or name of a service, node or other object. */
 export const reference = z.string().trim().min(1).max(256)
 
-/** Confirms that a service may be separated from its data. Without it, such an action is refused with `data.atRisk`. */
+/** Confirms that a service may lose access to its volume data. If unset, such an action fails with `data.atRisk`. */
 export const acceptDataLoss = z.boolean().optional()
 
 /** Builds the labels for an action with a single target. */

@@ -37,7 +37,7 @@ const schema = z.object({
     .max(4096)
     .regex(/^\/[^\0\n]*$/, 'Enter an absolute path, such as /app.')
     .optional(),
-  /** `all` runs it in every running task, one after the other. */
+  /** `all` runs the command in every running task, one after the other. */
   tasks: z.enum(['one', 'all']).default('one'),
   /** Applies to each task. */
   timeoutSeconds: z

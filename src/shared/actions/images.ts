@@ -12,7 +12,7 @@ export const allNodes = '*'
 const formatNodes = (nodes: readonly string[]): string =>
   nodes.includes(allNodes) ? 'all nodes' : nodes.length === 1 ? (nodes[0] ?? '') : `${nodes.length} nodes`
 
-/** Removes resources that no task, service or rollback needs from each node. */
+/** Frees disk space on each node by removing resources that no task, service or rollback needs. */
 export const freeSpace = describeAction(
   z.object({
     kind: z.literal('image.prune'),
@@ -23,9 +23,9 @@ export const freeSpace = describeAction(
     /** Also removes images that no task is known to have used, or that are not in any registry. */
     uncertain: z.boolean().default(false),
     buildCache: z.boolean().default(true),
-    /** Exited task containers. */
+    /** Whether to remove the containers of exited tasks. */
     containers: z.boolean().default(true),
-    /** Stopped containers that do not belong to a service. */
+    /** Whether to remove stopped containers that do not belong to a service. */
     stopped: z.boolean().default(false),
     networks: z.boolean().default(true),
     volumes: z.boolean().default(false),

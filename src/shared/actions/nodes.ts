@@ -147,8 +147,8 @@ export const drainNode = describeAction(
 )
 
 /**
- * Drains the node, makes it leave the swarm over its node connection, and removes it. `force` immediately removes
- * a node that is down or not responding. A manager is demoted first, with the same quorum check as `node.role`.
+ * Drains the node, connects to it to make it leave the swarm, and removes it. `force` immediately removes a
+ * node that is down or not responding. A manager is demoted first, with the same quorum check as `node.role`.
  */
 export const removeNode = describeAction(
   z.object({

@@ -19,7 +19,7 @@ export const createPreview = describeAction(
       .string()
       .regex(/^[0-9a-f]{7,40}$/)
       .optional(),
-    /** Automatic previews are rejected for pull requests from forks. */
+    /** True if the preview is created automatically, in which case pull requests from forks are rejected. */
     automatic: z.boolean().default(false),
   }),
   {

@@ -37,7 +37,7 @@ const rotateFields = {
 }
 const references = z.array(reference).min(1).max(500)
 
-/** The name of an existing version is not sensitive. */
+/** Hides the contents, unless `data` only names an existing version, which is not sensitive. */
 const withoutData = <T extends { readonly data: ObjectData }>(request: T): T =>
   request.data.from === 'version' ? request : { ...request, data: { from: 'hidden' } }
 

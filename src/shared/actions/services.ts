@@ -70,9 +70,9 @@ export const changeImage = describeAction(
      * digest. `patch` and `minor` also allow a newer version.
      */
     newest: z.enum(['build', 'patch', 'minor']).optional(),
-    /** Images to skip. A rule adds an image here if its rollout failed or was rolled back. */
+    /** Images to skip. An automation rule adds an image here if deploying that image failed or was rolled back. */
     except: z.array(imageReference).max(1000).optional(),
-    /** The service's image when the rule was saved or last ran. The rule uses it to detect changes made by others. */
+    /** The service's image when the automation rule was saved or last ran. Used to detect changes made by others. */
     lastImage: z.string().optional(),
     acceptDataLoss,
   }),
@@ -106,7 +106,7 @@ export const changeImage = describeAction(
 /** Keeps the last path segment and the tag, which is enough to tell two versions apart. */
 const shortImage = (image: string): string => image.replace(/@.*$/, '').replace(/^.*\//, '')
 
-/** An edited mount keeps options that the form does not show, such as NFS options. The command omits them. */
+/** Finds edited mounts. They keep options that the displayed command omits, such as NFS options. */
 const changedMounts = (change: ServiceChange): MountSetting[] =>
   change.field !== 'mounts'
     ? []

@@ -1,5 +1,5 @@
-// Actions on stacks, and on Compose projects on standalone engines. The commands here are approximate. A plan
-// knows the files and shows more exact ones.
+// Actions on stacks, and on Compose projects on standalone engines. The commands here are approximate. A deploy
+// plan shows more exact commands, because it has access to the stack files.
 import { z } from 'zod'
 import { gitLocation, stackName } from '../model/stack.ts'
 import { shellLine } from '../text/shellQuote.ts'
@@ -26,7 +26,7 @@ export const deployStack = describeAction(
 
 /**
  * Plans and deploys the latest commit of the stack's repository. Errors: `git.*`, `compose.invalid`, and
- * `stack.blocked` if the plan has errors, removes something or is unsafe for a rule.
+ * `stack.blocked` if the plan has errors, removes something or is unsafe to deploy unattended.
  */
 export const deployNewest = describeAction(
   z.object({
@@ -52,7 +52,7 @@ export const deployNewest = describeAction(
   },
 )
 
-/** Applies a plan from `stacks.planRevision`. Without one, plans the revision against the live stack first. */
+/** Restores a revision by applying a plan from `stacks.planRevision`. If `plan` is omitted, it is computed first. */
 export const restoreStack = describeAction(
   z.object({
     kind: z.literal('stack.restore'),

@@ -53,7 +53,7 @@ const volumeCreateCommand = (volume: {
     volume.name,
   ])
 
-/** Creates the volume on each of the nodes, over their node connections. */
+/** Connects to each of the given nodes and creates the volume there. */
 export const createVolume = describeAction(
   z.object({
     kind: z.literal('volume.create'),
@@ -114,7 +114,7 @@ export const migrateVolume = describeAction(
     /** Scales the services to zero during the copy, so that nothing is written to the volume. */
     stopFirst: z.boolean().default(false),
     removeOld: z.boolean().default(false),
-    /** Creates the last folders of a share's path if they do not exist. */
+    /** Creates the target folder on the network share if it does not exist. */
     createFolder: z.boolean().optional(),
     stackFile,
   }),

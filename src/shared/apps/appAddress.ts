@@ -8,7 +8,7 @@ const headerValue = z
   .regex(/^[^\0\r\n]*$/, 'A header value must be a single line.')
 
 export const appAddress = z.object({
-  /** Links use the first domain. If the list is empty, Traefik does not route to the app. */
+  /** Links to the app use the first domain. If the list is empty, Traefik does not route to the app. */
   domains: z.array(domainName.min(1, 'Enter a domain, such as shop.example.com.')).max(20),
   /** A path prefix. Empty matches all requests. */
   path: z
@@ -71,7 +71,7 @@ export function middlewareLabels(
   }
 }
 
-/** The network that Traefik uses to reach a service, or null if it does not route to the service. */
+/** The network that Traefik uses to reach a service, or null if Traefik does not route to the service. */
 export const getProxyNetwork = (labels: Readonly<Record<string, string>>): string | null =>
   labels['traefik.enable'] === 'true'
     ? (labels['traefik.swarm.network'] ?? labels['traefik.docker.network'] ?? null)

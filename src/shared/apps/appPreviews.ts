@@ -140,14 +140,14 @@ const dataUrlPattern =
 
 const guessDataVariables = (env: Readonly<Record<string, string>>): string[] =>
   Object.entries(env).flatMap(([name, value]) =>
-    // A file inside the container is not shared with the app.
+    // Ignore local file paths, because a preview does not share its container's files with the app.
     (dataNamePattern.test(name) || dataUrlPattern.test(value)) &&
     !/^(?:sqlite3?:|file:|\.?\/(?!run\/secrets\/))/i.test(value)
       ? [name]
       : [],
   )
 
-/** Variables that point to one of the app's databases, or appear to. Sharing them triggers a warning. */
+/** Finds variables that appear to point to the app's databases. Sharing them with a preview triggers a warning. */
 export function dataVariables(
   app: string,
   env: Readonly<Record<string, string>>,

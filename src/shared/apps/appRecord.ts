@@ -24,23 +24,23 @@ const appRecordSchema = z.object({
   versions: z.array(appVersion),
   /** Set only if the user edited the Dockerfile. Otherwise it is detected or generated for each version. */
   dockerfile: z.string().optional(),
-  /** Any running Swarmdeck instance may deploy new commits. */
+  /** If true, any running Swarmdeck instance may deploy new commits automatically. */
   autoDeploy: z.boolean().default(false),
   /** A commit that auto-deploy skips, because the user deliberately deployed an older or different commit. */
   skipped: z.string().optional(),
   /** A command, such as a migration, that runs once in each new image before the rollout. Empty for none. */
   before: z.string().default(''),
-  /** Starts new versions as a canary that gets traffic only on request. Applies to traffic through Traefik. */
+  /** Starts each new version as a canary that gets no traffic from Traefik until the user switches to it. */
   blueGreen: z.boolean().default(false),
   /**
-   * The IDs of the selected build node and of the last node used, which has the build cache. Empty if there is
-   * none.
+   * `buildOn` is the ID of the node that the user selected for builds. `builtOn` is the ID of the node that ran
+   * the last build and has the build cache. Either may be empty.
    */
   buildOn: z.string().default(''),
   builtOn: z.string().default(''),
-  /** The registry for the app's images. If empty, they are copied over the node connections. */
+  /** The registry for the app's images. If empty, the images are copied directly to the nodes. */
   registry: z.string().default(''),
-  /** A path, a command, `port`, or empty for none. If omitted, it depends on what the image supports. */
+  /** An HTTP path, a command, `port`, or empty for no health check. If omitted, a check is chosen to suit the image. */
   healthCheck: z.string().optional(),
   /** The names of the build secrets. Their values must be stored in the Swarmdeck instance that deploys. */
   buildSecrets: z.array(z.string()).default([]),
@@ -74,8 +74,8 @@ export const withVersion = (versions: readonly AppVersion[], newest: AppVersion)
 const claimKey = 'swarmdeck.app.claim'
 const claimSchema = z.object({ commit: z.string(), by: z.string(), at: z.iso.datetime() })
 /**
- * Records who started the last deployment, and of which commit. It survives a failed or interrupted deployment,
- * so a commit is auto-deployed only once, however many instances watch the repository.
+ * Records the commit of the last deployment and who started it. The record remains even if the deployment fails
+ * or is interrupted, so a commit is auto-deployed only once, even if several instances watch the repository.
  */
 export type DeployClaim = z.infer<typeof claimSchema>
 export const readDeployClaim = (labels: Readonly<Record<string, string>>): DeployClaim | null =>
@@ -88,7 +88,7 @@ const canarySchema = z.object({
   version: appVersion,
   /** When the current traffic share was set. */
   since: z.iso.datetime(),
-  /** Whether the share increases automatically. */
+  /** Whether the canary's share of traffic increases automatically. */
   grows: z.boolean().default(false),
   /** Error lines per minute in the current version before the canary got traffic. Null if unknown. */
   errorsBefore: z.number().nullable().default(null),
@@ -103,12 +103,12 @@ export const toCanaryLabel = (record: CanaryRecord): Record<string, string> => (
   [canaryKey]: JSON.stringify(record),
 })
 
-/** Percentages of all requests. In an automatic rollout, each step lasts `SHARE_STEP_MS`. */
+/** The canary's share of traffic at each step, in percent. In an automatic rollout, a step lasts `SHARE_STEP_MS`. */
 export const shareSteps: readonly number[] = [10, 25, 50, 100]
 export const SHARE_STEP_MS = 10 * 60_000
 export const nextShare = (percent: number): number => shareSteps.find((step) => step > percent) ?? 100
 
-/** Traefik treats the tasks of both services as weighted servers of a single load balancer. */
+/** Traefik balances requests across the tasks of the app and its canary, weighted by this label. */
 export const weightKey = (app: string): string => `traefik.http.services.${app}.loadbalancer.server.weight`
 const weightOf = (app: string, { labels, desired }: Pick<Service, 'labels' | 'desired'>): number =>
   Number(labels[weightKey(app)] ?? 1) * Math.max(1, desired)

@@ -19,7 +19,7 @@ export const proxyNetwork = {
 
 export const isTraefik = (image: string): boolean => /(?:^|\/)traefik(?:[:@]|$)/.test(image)
 
-/** Docker Engine 29 rejects the API version used by Traefik before 2.11.31 and 3.6.1, so they find no services. */
+/** Traefik before 2.11.31 and 3.6.1 finds no services on Docker Engine 29, which rejects its old API version. */
 export function isTooOldFor(engineVersion: string, image: string): boolean {
   const [, major, minor, patch] = /traefik:v?(\d+)\.(\d+)(?:\.(\d+))?/.exec(image)?.map(Number) ?? []
   if (major === undefined || minor === undefined || !(parseInt(engineVersion, 10) >= 29)) return false
@@ -69,7 +69,7 @@ export function proxyArgs({ email, staging, redirect, domain }: ProxySettings): 
     '--entryPoints.websecure.http.tls.certResolver=letsencrypt',
     ...(redirect ? [`${redirection}.to=websecure`, `${redirection}.scheme=https`] : []),
     `${resolver}.email=${email}`,
-    // Use separate files, or Traefik would keep serving the untrusted staging certificates.
+    // Store staging certificates in a separate file, or Traefik would keep serving them after a switch to production.
     `${resolver}.storage=/certificates/${staging ? 'staging' : 'acme'}.json`,
     `${resolver}.httpChallenge.entryPoint=web`,
     ...(staging ? [`${resolver}.caServer=https://acme-staging-v02.api.letsencrypt.org/directory`] : []),

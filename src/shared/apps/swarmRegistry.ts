@@ -5,7 +5,7 @@ import type { Service } from '../model/service.ts'
 export const registryStack = 'swarm-registry'
 /** Runs on a single node and stores the images. */
 export const storeService = `${registryStack}_store`
-/** Runs on every node and forwards its requests to the store. */
+/** Runs on every node and forwards that node's registry requests to the store service. */
 export const relayService = `${registryStack}_relay`
 export const REGISTRY_PORT = 27_271
 export const swarmRegistry = `127.0.0.1:${REGISTRY_PORT}`

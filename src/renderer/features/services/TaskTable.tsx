@@ -13,7 +13,7 @@ export interface TaskTableProps {
   /** Null while loading. */
   readonly tasks: readonly Task[] | null
   readonly showStopped: boolean
-  /** Whether the tasks belong to one service or one node. The corresponding column is hidden. */
+  /** `service` hides the Service column and `node` hides the Node column, because all rows have the same value. */
   readonly of: 'service' | 'node'
   /** The title and description of the empty state. */
   readonly emptyText?: readonly [string, string]

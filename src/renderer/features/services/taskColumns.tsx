@@ -25,7 +25,7 @@ export interface TaskColumnsInput extends Pick<ClusterSnapshot, 'nodesById' | 's
   readonly connectionId: string
   /** IDs of stopped tasks that have been replaced. */
   readonly past: ReadonlySet<string>
-  /** Whether the tasks belong to one service or one node. The corresponding column is hidden. */
+  /** `service` hides the Service column and `node` hides the Node column, because all rows have the same value. */
   readonly of: 'service' | 'node'
   /** The metrics used to sort the usage columns. They cover the service or node in `tasksOf`. */
   readonly settled: ThrottledMetrics

@@ -15,7 +15,10 @@ export interface ServiceTasks {
 
 const initialState: ServiceTasks = { tasks: null, error: null }
 
-/** Resubscribes after a lost connection. Use the service ID as the caller's React `key` to reset the state. */
+/**
+ * Resubscribes after a lost connection. The state is not reset when `serviceId` changes, so use the service ID
+ * as the React `key` of the calling component.
+ */
 export function useServiceTasks(connectionId: string, serviceId: string): ServiceTasks {
   const api = useApi()
   const [state, setState] = useState(initialState)

@@ -94,7 +94,7 @@ function Appearance() {
   )
 }
 
-/** Credentials are added when a repository requires them. This panel only removes them. */
+/** Lists saved Git credentials so that the user can remove them. They are added when a repository requires them. */
 function GitCredentials() {
   const client = useClient()
   const cache = useQueryClient()

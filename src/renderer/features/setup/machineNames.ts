@@ -1,4 +1,4 @@
-// Display names, login strings and duplicate detection for servers.
+// Display names, SSH addresses and duplicate detection for servers.
 import { assertNever } from '../../../shared/errors.ts'
 import {
   machineEndpoint,

@@ -4,7 +4,7 @@ import type { Setup } from '../../../shared/model/setup.ts'
 import type { ChoicesUpdate } from './setupStore.ts'
 
 export interface SetupContextValue {
-  /** Includes unsaved changes. */
+  /** The saved setup with any unsaved changes applied. */
   readonly setup: Setup
   /** Display names by server ID. */
   readonly names: ReadonlyMap<string, string>

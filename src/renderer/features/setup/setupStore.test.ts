@@ -28,7 +28,7 @@ function createFixture(first: Setup = draft()) {
     yield current
     for (;;) yield await new Promise<Setup>((resolve) => (push = resolve))
   }
-  // The store calls only these methods. A full fake client would hide that.
+  // The store calls only these two methods, so a partial fake client is enough.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   const client = { setup: { change, watch } } as unknown as Client
   const transport = liveValue<TransportStatus>({ state: 'open' })

@@ -4,8 +4,8 @@ import type { Setup } from '../../../shared/model/setup.ts'
 export type SetupStepId = 'machines' | 'check'
 
 /**
- * Servers cannot be edited during a run, and the check page needs at least one server. Step names from earlier
- * releases all map to the check page.
+ * Servers cannot be edited while setup is running, and the check page needs at least one server. URLs with step
+ * names from earlier releases open the check page.
  */
 export function pageOf(
   { state, choices }: Pick<Setup, 'state' | 'choices'>,

@@ -50,7 +50,7 @@ export interface SourceFieldsProps {
   readonly onChange: (patch: Partial<SourceForm>) => void
   readonly onError: (error: unknown) => void
   readonly kinds: readonly SourceKind[]
-  /** For example `compose.yaml`. */
+  /** The label of the text area, such as `compose.yaml`. */
   readonly textLabel: string
   readonly placeholder: string
 }

@@ -42,7 +42,7 @@ export function NewVolumePage() {
   const profiles = useQuery(shareProfilesQuery(useClient()))
   const profileId = search.get('profile')
   const profile = profiles.data?.find(({ id }) => id === profileId) ?? null
-  // Prefill the form from the `share` URL parameter, which links from the stack editor set.
+  // Prefill the form from the `share` URL parameter, which is set when the user comes from the stack editor.
   const [edits, setEdits] = useState<Partial<ShareForm>>(() => {
     const linkedShare = shareFromAddress(search.get('share') ?? '')
     return linkedShare === null ? {} : toShareForm(linkedShare)

@@ -16,7 +16,7 @@ export interface ShareFieldsProps {
   readonly form: ShareForm
   readonly errors: FieldErrors
   readonly onChange: (part: Partial<ShareForm>) => void
-  /** The selected profile has a saved password, which is used if the field is empty. */
+  /** True if the selected share profile has a saved password, which is used if the password field is empty. */
   readonly hasPassword: boolean
 }
 

@@ -14,7 +14,7 @@ import classes from './Storage.module.css'
 export interface VolumeOnNodesProps {
   readonly connectionId: string
   readonly volume: Volume
-  /** Every node has responded or failed. */
+  /** True once every node has responded or failed. */
   readonly isComplete: boolean
   readonly isMeasuring: boolean
   readonly onMeasure: () => void

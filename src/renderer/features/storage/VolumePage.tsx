@@ -107,7 +107,7 @@ export function VolumePage() {
   )
 }
 
-/** Shows the same details in the volume list's side pane. */
+/** Shows a volume's details in the side pane of the volume list. */
 export function VolumePane({ row, isBeside, onClose }: PaneProps<Volume>) {
   const connectionId = useConnectionId()
   const [sizes, setSizes] = useState(false)

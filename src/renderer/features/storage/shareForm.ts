@@ -49,7 +49,7 @@ export function fieldsFromAddress(text: string): Partial<ShareForm> | null {
 export type ParsedShareForm =
   { readonly share: Share; readonly password: string } | { readonly errors: Readonly<Record<string, string>> }
 
-/** Returns the share, or errors by field. A local volume has no share, and gets empty `errors`. */
+/** Returns the parsed share, or errors by field. For a local volume, returns neither a share nor any errors. */
 export function parseShareForm(form: ShareForm): ParsedShareForm {
   const { kind, server, path, share, user, domain, readOnly, retry, extra } = form
   if (kind === 'local') return { errors: {} }

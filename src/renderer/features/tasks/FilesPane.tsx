@@ -52,7 +52,7 @@ export function FilesPane({ connectionId, task }: FilesPaneProps) {
   const [search, setSearch] = useSearchParams()
   const path = normalizePath(search.get('path') ?? '/')
   const open = (to: string) => setSearch({ path: normalizePath(to) })
-  // The filter is stored with its path, so it does not apply to other folders.
+  // Store the folder path with the filter text, so that the filter does not apply to other folders.
   const [filters, setFilters] = useState({ path, text: '' })
   const filter = filters.path === path ? filters.text : ''
   const { data, error, refetch } = useQuery({

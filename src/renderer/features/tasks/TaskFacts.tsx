@@ -100,7 +100,7 @@ function useAddresses(connectionId: string, { id, containerId }: Task): readonly
   return data
 }
 
-/** Series are keyed by task name, so a replacement task continues the series of its slot. */
+/** Metrics are keyed by task name, so the chart includes earlier tasks in the same slot. */
 function Trend({ connectionId, task, of: metric }: TaskFactsProps & { readonly of: 'cpu' | 'memory' }) {
   const { data } = useQuery(
     metricsQuery(useClient(), connectionId, { kind: 'service', id: task.serviceId }, '15m'),

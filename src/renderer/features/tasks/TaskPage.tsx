@@ -110,7 +110,7 @@ function Detail({ service, task, tasks, connectionId }: DetailProps) {
       <DetailTabs
         current={tab}
         href={tabHref}
-        // Require explicit activation, so that arrowing past the Terminal tab does not open a shell.
+        // Do not activate tabs on focus, or moving past the Terminal tab with the arrow keys would open a shell.
         activateOnFocus={false}
         onChange={(next) => {
           const terminal = terminalOnPage.get()

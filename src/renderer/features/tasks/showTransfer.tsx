@@ -9,7 +9,7 @@ import type { OnProgress, Progress } from './transfer.ts'
 import classes from './Tasks.module.css'
 
 let transferCount = 0
-/** Transfers that finish sooner show no notification. */
+/** Transfers that finish within this time show no notification. */
 const NOTIFY_AFTER_MS = 400
 
 /**

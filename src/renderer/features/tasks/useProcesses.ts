@@ -20,7 +20,7 @@ export interface Processes {
 
 const none: readonly ProcessReading[] = []
 
-/** @param isWatched enables polling. The last result is kept while it is false. */
+/** @param isWatched whether to poll. If false, the hook keeps returning the last result. */
 export function useProcesses(connectionId: string, taskId: string, isWatched: boolean): Processes {
   const client = useClient()
   const { data, dataUpdatedAt, error, refetch } = useQuery({

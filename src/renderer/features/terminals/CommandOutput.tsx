@@ -4,7 +4,7 @@ import type { CommandResult } from '../../../shared/model/operation.ts'
 import { CopyButton } from '../../ui/CopyButton.tsx'
 import classes from './CommandOutput.module.css'
 
-/** Within this distance of the end, the view follows new output. */
+/** The view scrolls to new output automatically if it is within this distance of the bottom. */
 const FOLLOW_DISTANCE_PX = 24
 
 export function CommandOutput({ results = [] }: { readonly results?: readonly CommandResult[] | undefined }) {

@@ -131,7 +131,7 @@ interface ExecResultProps {
 
 function ExecResult({ started, onBack, onClose }: ExecResultProps) {
   const client = useClient()
-  // The last state stays on screen if the operation is cleared from the list.
+  // Keep a copy of the operation, so that its result stays visible after it is cleared from the operation list.
   const [operation, setOperation] = useState(started)
   const listed = useOperations().find(({ id }) => id === started.id)
   if (listed !== undefined && listed !== operation) setOperation(listed)

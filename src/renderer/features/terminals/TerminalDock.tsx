@@ -173,7 +173,7 @@ function Dock({ terminals, connectionId }: DockProps) {
   )
 }
 
-/** Returns the saved terminals that still exist, in tab order. Falls back to the newest terminal. */
+/** Returns the terminals in `savedIds` that still exist, in tab order. Falls back to the newest terminal. */
 function getVisibleTerminals(
   terminals: readonly Terminal[],
   savedIds: readonly string[],
@@ -217,8 +217,8 @@ function ResizeHandle({ height }: { readonly height: number }) {
 }
 
 /**
- * Asks for confirmation if a program is running.
- * @param isLast also closes the dock
+ * Returns a function that closes a terminal, after confirmation if a program is running in it.
+ * @param isLast true if this is the last terminal, in which case the dock closes too
  */
 export function useCloseTerminal(isLast: boolean): (terminal: Terminal) => void {
   const client = useClient()

@@ -99,7 +99,7 @@ export default function TerminalScreen({ id, name, isSearching, onSearching, onF
         onItem: (item) => {
           if (item.kind === 'screen') {
             xterm.reset()
-            // Restore the snapshot at its original size, then fit it to the container.
+            // Restore the screen snapshot at its original size, then resize the terminal to fit its parent element.
             xterm.resize(item.size.cols, item.size.rows)
           }
           return new Promise<void>((resolve) => {
@@ -249,7 +249,7 @@ function passToShell(event: KeyboardEvent, xterm: Xterm, search: () => void): bo
   return false
 }
 
-/** Also clears the selection, so that the next Ctrl+C interrupts. */
+/** Also clears the selection, so that the next Ctrl+C interrupts the running program instead of copying. */
 function copySelection(xterm: Xterm): void {
   if (!xterm.hasSelection()) return
   navigator.clipboard.writeText(xterm.getSelection()).catch(notifyError)
@@ -258,7 +258,7 @@ function copySelection(xterm: Xterm): void {
 
 const openLink = (address: string): void => void window.open(address, '_blank', 'noopener,noreferrer')
 
-/** A terminal hyperlink's text can differ from its URL, so show the URL first. */
+/** Shows a hyperlink's URL for confirmation before opening it, because the link text can differ from the URL. */
 function askToOpen(address: string): void {
   openDialog('Open this link?', ({ close }) => (
     <ConfirmForm

@@ -1,6 +1,6 @@
 // The terminal dock's state, persisted across reloads.
-// Windows share the dock height and font size, but not the visible terminals, because two windows would
-// compete to resize the same terminal.
+// All app windows share the dock height and font size. Each window has its own list of visible terminals,
+// because two windows would otherwise compete to resize the same terminal.
 import { z } from 'zod'
 import { liveValue, type LiveValue } from '../../api/liveValue.ts'
 import { startBufferingKeys } from './keyBuffer.ts'
@@ -55,7 +55,7 @@ export function changeDock(change: Partial<Dock>): void {
     localStorage.setItem(STORAGE_KEY, JSON.stringify({ height, fontSize }))
     sessionStorage.setItem(STORAGE_KEY, JSON.stringify({ isOpen, shown }))
   } catch {
-    // Without storage, the dock starts closed next time.
+    // If browser storage is unavailable, the dock starts closed after a reload.
   }
 }
 

@@ -26,7 +26,7 @@ export function startBufferingKeys(): void {
   clearTimeout(timer)
   timer = setTimeout(takeBufferedKeys, TIMEOUT_MS)
   window.addEventListener('keydown', bufferKey, true)
-  // A closing search field or command palette would otherwise receive some of the keys.
+  // Remove focus from any input, such as the command palette, so that it receives no keys while it closes.
   const { activeElement } = document
   if (activeElement instanceof HTMLElement && activeElement.matches(INPUT_SELECTOR)) activeElement.blur()
 }

@@ -2,7 +2,7 @@
 import type { ITheme } from '@xterm/xterm'
 import { roles, type Role } from '../../theme/colorRoles.ts'
 
-/** @param isSearching xterm selects the current match, which must stay visible while the search field has focus */
+/** @param isSearching true during a search, when the selected match must stay visible although xterm lacks focus */
 export function getTerminalTheme(scheme: 'light' | 'dark', isSearching = false): ITheme {
   const color = (role: Role): string => roles[role][scheme]
   const isDark = scheme === 'dark'

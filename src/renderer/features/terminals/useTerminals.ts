@@ -23,7 +23,10 @@ export function useTerminals(): readonly Terminal[] | null {
   return terminals
 }
 
-/** @param show displays and focuses the terminal. Errors: see `terminals.open`. */
+/**
+ * Throws the same errors as `terminals.open`.
+ * @param show a callback that displays and focuses the terminal
+ */
 export async function openTerminal(
   client: Client,
   asked: { readonly connectionId: string; readonly target: TerminalTarget },

@@ -159,7 +159,10 @@ function NodeCard({ row, node, topology, layout, focus }: NodeProps) {
   )
 }
 
-/** Shows current usage, or total memory without metrics. Subscribes on its own, so the map does not rerender. */
+/**
+ * Shows the node's current usage, or its total memory if metrics are unavailable. The metrics subscription is
+ * in this component, so that updates do not rerender the whole map.
+ */
 function NodeLoad({
   node,
   x,
@@ -251,7 +254,7 @@ function NodeLine({ row, node, zone, topology, layout, focus }: NodeProps & { re
   )
 }
 
-/** Base for `concat`, which copies whole arrays and is faster than `flatMap` for large zones. */
+/** An empty array to call `concat` on. For zones with many tasks, `concat` is faster than `flatMap`. */
 const noTasks: readonly Task[] = []
 
 function ZoneHead({

@@ -16,7 +16,7 @@ export interface ItemOrder {
   readonly networks: readonly Slot[]
   readonly stacks: readonly StackSlots[]
   readonly nodes: readonly Slot[]
-  /** Row heights are based on these counts, so they do not change as items are added. */
+  /** The item counts when the order was created. Row heights use these counts to stay constant as items are added. */
   readonly initialCounts: {
     readonly networks: number
     readonly services: number

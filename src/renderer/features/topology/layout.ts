@@ -236,7 +236,7 @@ const VIRTUALIZE_ABOVE_PX = 4_000
 
 /**
  * Drops the off-screen rows of a tall map.
- * @param tabStop always kept, so that the keyboard can reach the map
+ * @param tabStop the key of the row that Tab focuses. This row is never dropped, so the map stays focusable.
  */
 export function cropToViewport(
   layout: Layout,

@@ -145,12 +145,12 @@ export function parseItemKey(key: string | undefined): MapItemRef | null {
   return kind === undefined ? null : { kind, id }
 }
 
-/** A dash stands for "no stack" or "no zone". */
+/** Returns `-` for the group of items that have no stack or no zone. */
 export const idOfGroup = (name: string): string => (name === '' ? '-' : name)
 export const zoneOf = ({ zoneKey }: Pick<Topology, 'zoneKey'>, { labels }: SwarmNode): string =>
   zoneKey === null ? '' : (labels[zoneKey] ?? '')
 
-/** The items highlighted by the selection or, without one, by the filter. All others are dimmed. */
+/** The items highlighted by the selection, or by the filter if nothing is selected. All other items are dimmed. */
 export interface MapHighlight {
   /** Ids of the selected services. */
   readonly chosen: ReadonlySet<string>

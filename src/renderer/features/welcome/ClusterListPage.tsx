@@ -143,7 +143,7 @@ function useSavedSort(): TableSort {
     try {
       localStorage.setItem(sortKey, urlSort)
     } catch {
-      // Without storage, the sort order is not saved.
+      // If browser storage is unavailable, the sort order is not saved.
     }
   }, [urlSort])
   return saved === null ? worstFirst : { column: saved.replace(/^-/, ''), descending: saved.startsWith('-') }
@@ -223,11 +223,11 @@ function ConnectAllButton({ list, onConnect }: ConnectAllButtonProps) {
 }
 
 /**
- * Selects the cluster rows that show a problem line. The selection is frozen while the list is hovered or
- * focused, so that rows do not shift.
+ * Determines which cluster rows show their problem on a second line. The result is frozen while the list is
+ * hovered or focused, so that rows do not shift.
  * @param shown rows that currently have a second line, or null if the list is not frozen
  * @param wanted rows that have a problem to show
- * @param touched rows that the user acted on, which get their line immediately
+ * @param touched rows that the user acted on, which show their problem even while the list is frozen
  */
 function getStableDetailRows(
   shown: ReadonlySet<string> | null,

@@ -54,7 +54,7 @@ export function DiscoveredHosts() {
   )
 }
 
-/** The filterable list without its panel. */
+/** The filterable host list, without the surrounding panel. */
 export function DiscoveredHostList() {
   const client = useClient()
   const found = useQuery(discoveredEndpointsQuery(client))

@@ -77,7 +77,7 @@ export function WelcomePage() {
   )
 }
 
-// Invites users without a swarm to try the simulated one.
+// Invites users who have no swarm to try the demo.
 
 function DemoInvitation({ isFirst: isFirstRun = false }: { readonly isFirst?: boolean }) {
   const dialogs = useConnectionDialogs()

@@ -13,7 +13,7 @@ import classes from './TimeChart.module.css'
 export interface ChartLine extends PlotLine {
   /** For example, `shop_api.3`. */
   readonly name: string
-  /** Labels the end of the line if there are several lines, such as `.3`. */
+  /** A short name, such as `.3`. It is shown at the end of the line if the chart has several lines. */
   readonly short: string
 }
 

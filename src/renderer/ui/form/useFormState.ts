@@ -15,7 +15,7 @@ type Validator<Values, Data> = (values: Values) => Validated<Data>
 interface FormOptions<Values> {
   /** Read only on the first render. */
   readonly initial: Values
-  /** Defaults that may arrive later. Each applies until the user changes its field. */
+  /** Default values that may load after the first render. A default applies until the user edits that field. */
   readonly suggested?: NoInfer<Partial<Values>>
   /**
    * When to show validation errors:

@@ -29,7 +29,7 @@ declare module 'react' {
   interface CSSProperties {
     /** The grid template columns of a row. */
     readonly '--tracks'?: string
-    /** The width of a row's reason line. */
+    /** The width of the explanation on a row's second line. */
     readonly '--reason'?: string
   }
 }
@@ -126,7 +126,8 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
   const listWidth = isBeside ? (width ?? 0) * LIST_WIDTH_RATIO : (width ?? 0)
   const checkboxWidth = isSelectable ? CHECKBOX_WIDTH_PX : null
   const edgeWidth = OUTER_PADDING_PX + (checkboxWidth ?? OUTER_PADDING_PX)
-  // A string keeps the layout memoized while live updates change the rows. A new layout would re-render every row.
+  // Join the widths into a string, so that the memoized layout changes only if a width does. A new layout
+  // re-renders every row.
   const preferredWidthsKey = useMemo(
     () => getPreferredWidths(enabledColumns, rows).join(' '),
     [enabledColumns, rows],

@@ -19,14 +19,14 @@ export interface TableBodyProps<Row> {
   readonly reason: ((row: Row) => RowReason | null) | undefined
   readonly reasonColumn: string
   readonly quiet: ((row: Row) => boolean) | undefined
-  /** Each row has two lines. */
+  /** True if each row is two lines high. */
   readonly isTall: boolean
   /** Null disables selection. */
   readonly selected: ReadonlySet<string> | null
   readonly scroller: RefObject<HTMLDivElement | null>
   /** The table's height in pixels. */
   readonly height: number
-  /** Identifies the filter, sort and facets. A change scrolls back to the top. */
+  /** Identifies the current filters and sort order. When it changes, the table scrolls back to the top. */
   readonly queryKey: string
   /** Receives a function that moves the focus into the rows. */
   readonly enter: RefObject<() => void>
@@ -69,7 +69,7 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
     count: ids.length,
     getScrollElement: () => scroller.current,
     estimateSize: (index) => rowHeight + (idsWithReason.has(ids[index] ?? '') ? REASON_HEIGHT_PX : 0),
-    // A new function makes the virtualizer recalculate all row positions.
+    // Memoized, because a new function would make the virtualizer recalculate all row positions.
     getItemKey: useCallback((index: number) => ids[index] ?? index, [ids]),
     // Render a constant number of rows, so that mounting and unmounting happen in the same frame.
     rangeExtractor: useCallback(
@@ -89,7 +89,7 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
     // New rows are still off screen, so they can render between frames.
     useFlushSync: false,
   })
-  // Recalculate the estimated heights when a reason line appears or disappears.
+  // Recalculate the estimated heights when a row gains or loses its second line.
   const heights = [...idsWithReason].join(' ')
   useLayoutEffect(() => {
     if (!hasWrappingColumn) virtualizer.measure()
@@ -128,7 +128,8 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
   )
 
   const overscanPx = (OVERSCAN_ROWS + 1) * rowHeight
-  // Keep full content for rows rendered before the fast scroll, and for wrapping rows, whose height would change.
+  // During fast scrolling, some columns are left blank. Exempt rows that were already rendered, and rows with
+  // wrapping text, whose height would change.
   const rendersFully = ({ start }: { readonly start: number }): boolean =>
     fastScrollStart === null ||
     hasWrappingColumn ||

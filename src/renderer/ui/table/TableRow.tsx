@@ -16,7 +16,7 @@ export interface TableRowProps<Row> {
   readonly index: number
   readonly columns: readonly Column<Row>[]
   readonly reason: ((row: Row) => RowReason | null) | undefined
-  /** The column under which the reason line starts. */
+  /** The column under which the explanation on the row's second line starts. */
   readonly reasonColumn: string
   readonly quiet: boolean
   readonly selectable: boolean
@@ -109,7 +109,7 @@ const isOnRowItself = ({ target, currentTarget, ctrlKey, metaKey, shiftKey }: Mo
   target.closest(`a, button, input, .${classes.tick}`) === null &&
   !(ctrlKey || metaKey || shiftKey)
 
-// Only the click event has `shiftKey`, but React requires `onChange` on a controlled checkbox.
+// A no-op `onChange`, which React requires on a controlled checkbox. `onClick` does the work, since it has `shiftKey`.
 const ignore = (): void => {}
 
 interface HasRow {

@@ -16,13 +16,13 @@ export interface Column<Row> {
   readonly cell: (row: Row) => ReactNode
   /** Null sorts last. If omitted, the column is not sortable. */
   readonly sortBy?: (row: Row) => string | number | null
-  /** The first click sorts in descending order. */
+  /** If true, the first click on the header sorts in descending order. */
   readonly highestFirst?: boolean
   /** External data that `sortBy` reads. Rows are re-sorted when it changes. */
   readonly sortSource?: SortSource
   /** Text for the filter to search, in addition to the row's name. */
   readonly text?: (row: Row) => string
-  /** In pixels. With `characters` or `grow`, this is the minimum. */
+  /** The width in pixels, or the minimum width if `characters` or `grow` is set. */
   readonly width: number
   /** The length of a cell's text. If space allows, the column widens to fit the longest. */
   readonly characters?: (row: Row) => number
@@ -52,7 +52,7 @@ export interface Facet<Row> {
   readonly isSearched?: boolean
   /** Defaults to the raw value. */
   readonly render?: (value: string) => ReactNode
-  /** Unlisted values follow in alphabetical order. */
+  /** The display order of the values. Values that are not listed come last, in alphabetical order. */
   readonly order?: readonly string[]
   /** The number of filter buttons to show in a narrow toolbar. Default: 3. */
   readonly maxNarrowOptions?: number

@@ -13,7 +13,7 @@ const MAX_WIDTH_PX = 480
 export const OUTER_PADDING_PX = 8
 /** A name column grows to this width even if other columns must be dropped. */
 const NAME_PRIORITY_WIDTH_PX = 240
-/** The most spare width that a column receives beyond its preferred width. */
+/** The maximum extra width that a column gets beyond its preferred width. */
 const MAX_EXTRA_WIDTH_PX = 24
 
 /** The width in pixels that fits each column's longest text. */

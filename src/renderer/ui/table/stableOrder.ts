@@ -27,7 +27,7 @@ export function stableOrder(
 const isSame = (a: readonly string[], b: readonly string[]): boolean =>
   a.length === b.length && a.every((id, index) => id === b[index])
 
-/** A new `queryKey` (sort, filter or facets) always applies the sorted order. */
+/** When `queryKey` (the sort order and filters) changes, the rows are re-sorted even if the order is frozen. */
 export function useStableOrder(
   sorted: readonly string[],
   existing: Ids,

@@ -5,7 +5,7 @@ import { useEffect, useState, type RefObject } from 'react'
 const FAST_PX_PER_MS = 1.5
 /** Below this speed, values are readable again. */
 const SLOW_PX_PER_MS = 0.8
-/** A gap this long means that a frame was dropped. */
+/** An interval this long between scroll events means that a frame was dropped. */
 const DROPPED_FRAME_MS = 28
 /** Scrolling counts as stopped after this long without an event. */
 const IDLE_MS = 120

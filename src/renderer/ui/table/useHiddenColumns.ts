@@ -6,7 +6,7 @@ import type { Column } from './column.ts'
 /** Maps a column ID to true if hidden. */
 type ColumnOverrides = Readonly<Record<string, boolean>>
 
-/** Returns the hidden IDs and a toggle function. Without storage, the choice lasts until the table unmounts. */
+/** Returns the hidden column IDs and a toggle function. If local storage is unavailable, changes are lost on unmount. */
 export function useHiddenColumns<Row>(
   table: string,
   columns: readonly Column<Row>[],

@@ -11,7 +11,7 @@ export interface HoverOrFocus {
   }
 }
 
-/** Handlers to spread on the element. */
+/** Spread the returned `handlers` on the element to track. */
 export function useHoverOrFocus(): HoverOrFocus {
   const [isHovered, setHovered] = useState(false)
   const [isFocused, setFocused] = useState(false)

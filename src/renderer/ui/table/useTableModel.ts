@@ -91,7 +91,7 @@ function nestChildRows<Row>(
 
 interface FilterResult<Row> {
   readonly rows: readonly Row[]
-  /** For each facet, the rows that only that facet excludes. */
+  /** Maps each facet to the rows that it filters out but that pass all other filters. */
   readonly withoutFacet: ReadonlyMap<string, readonly Row[]>
 }
 

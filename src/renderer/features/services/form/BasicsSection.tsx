@@ -139,7 +139,7 @@ export function CommandSection({ form }: SectionProps) {
 }
 
 interface NewerVersionButtonProps {
-  /** Includes the tag, such as `nginx:1.27`. */
+  /** The image name with its tag, such as `nginx:1.27`. */
   readonly image: string
   readonly onUse: (image: string) => void
 }

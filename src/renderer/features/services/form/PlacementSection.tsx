@@ -121,7 +121,7 @@ function Rules({ form, field, noun, example, data }: RulesProps) {
 }
 
 export interface ResourcesSectionProps extends SectionProps {
-  /** The tasks' recent peak usage. */
+  /** Recent peak memory and CPU usage per task. */
   readonly peaks?: PeakUsage
 }
 

@@ -6,7 +6,7 @@ export interface RemoveButtonProps {
   /** The name of one item, such as `port`. */
   readonly noun: string
   readonly onClick: () => void
-  /** 1-based. */
+  /** The item's position in its list, starting at 1. */
   readonly position: number
   /** Whether the neighboring inputs have labels above them, which affects alignment. */
   readonly labeled?: boolean

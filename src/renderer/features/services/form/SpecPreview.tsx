@@ -65,6 +65,6 @@ export function toJsonLines(
   ]
 }
 
-/** Ignores position, so reordered items are not highlighted. */
+/** Searches the whole previous array, so that items that only moved are not highlighted as changed. */
 const findEqualItem = (item: unknown, before: unknown): unknown =>
   Array.isArray(before) ? before.find((each) => stableStringify(each) === stableStringify(item)) : undefined

@@ -32,7 +32,7 @@ export const newServicePageState: FormPageState = {
 export const FormPageContext = createContext<FormPageState>(newServicePageState)
 export const useFormPage = (): FormPageState => useContext(FormPageContext)
 
-/** Includes changes to nested fields. */
+/** Returns the changes to a field and to any fields nested in it. */
 export const getFieldChanges = (
   { marks }: FormPageState,
   field: string,

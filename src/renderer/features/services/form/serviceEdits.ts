@@ -24,7 +24,7 @@ import {
 
 export interface ServiceEdits {
   readonly changes: readonly ServiceChange[]
-  /** Keyed by field path. Includes only edited fields. */
+  /** Validation errors of the edited fields, keyed by field path. */
   readonly errors: FieldErrors
 }
 
@@ -93,7 +93,7 @@ export function getExtraSettings(values: FormValues, names: SpecNames): ServiceE
   }
 }
 
-/** Finds the changes that would be rejected because the live value no longer matches `from`. */
+/** Finds changes to settings that someone else has modified since editing began. The API would reject them. */
 export const findConflicts = (
   live: Json,
   changes: readonly ServiceChange[],

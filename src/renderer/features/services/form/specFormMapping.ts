@@ -39,7 +39,7 @@ export function toFormValues(spec: Json, names: SpecNames): FormValues {
   const log = readLogSetting(spec)
   const values = {
     name: textOf(spec['Name']),
-    // Strip the digest, so that it is resolved from the tag again, as in the docker CLI.
+    // Strip the image digest, so that the tag is resolved to a digest again, as the Docker CLI does.
     image: textOf(value('image')).replace(/@.*$/, ''),
     mode: replicas === null ? 'global' : 'replicated',
     replicas: numberOf(replicas),

@@ -31,7 +31,7 @@ export interface ServiceEdit extends ServiceEdits {
 
 /** @param live the service's current spec */
 export function useServiceEdit(live: Json, names: SpecNames): ServiceEdit {
-  // Edits are compared with this spec. It follows the live spec, but edited settings keep their original value.
+  // Edits are compared with this baseline. It is kept in sync with the live spec, except for edited settings.
   const [baseline, setBaseline] = useState(live)
   const form = useForm<FormValues>({
     initialValues: toFormValues(live, names),

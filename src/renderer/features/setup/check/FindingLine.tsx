@@ -1,4 +1,4 @@
-// Shows a problem that setup cannot fix automatically, with manual fixes. Connectivity problems can be ignored.
+// Shows a problem that setup cannot fix, and how to fix it manually. The user may ignore connectivity problems.
 import { Button } from '@mantine/core'
 import type { Finding } from '../../../../shared/model/setup.ts'
 import { CopyButton } from '../../../ui/CopyButton.tsx'

@@ -1,4 +1,4 @@
-// Asks the user to verify unknown host keys. A key is trusted once it is confirmed or matches pasted output.
+// Asks the user to verify unknown SSH host keys, either by confirming them or by pasting matching fingerprints.
 import { Checkbox, Textarea, UnstyledButton } from '@mantine/core'
 import { IconKey } from '@tabler/icons-react'
 import { useQueryClient } from '@tanstack/react-query'

@@ -32,7 +32,7 @@ export interface MachineBlockProps {
   readonly prompts: readonly SecretPrompt[]
   /** Empty before the run starts. */
   readonly steps: readonly OperationStep[]
-  /** Set only if this server caused the run to fail. */
+  /** Skips this server. Provided only if the server caused the setup to fail. */
   readonly onSkip?: () => void
 }
 
@@ -116,7 +116,7 @@ function Findings({ machine, state, keys, prompts, steps, hasJoined }: FindingsP
       !(prompt !== undefined && error !== null && isCoveredByPrompt(prompt, error.code)),
   )
   const hasNoLogin = state.check?.state === 'done' && state.check.facts === null && key === undefined
-  // A stopped run may have applied some fixes since the last check.
+  // If setup stopped partway, it may have applied some fixes since the last check.
   const isPending = (repair: Repair) =>
     !steps.some((each) => each.state === 'done' && each.title === repair.title)
   const recheck = () => void client.setup.check({ id: setup.id, machineIds: [id] }).catch(notifyError)

@@ -1,4 +1,4 @@
-// Previews the run: the selected fixes, then each setup step with its commands.
+// Previews what setup will do: the selected fixes, then each step with its commands.
 import { Button } from '@mantine/core'
 import { useState } from 'react'
 import { formatList, formatPlural } from '../../../ui/format.ts'

@@ -15,11 +15,11 @@ const fixesFinding = (machineId: string, finding: Finding, repair: Repair): bool
 export interface MachineState {
   readonly check: MachineCheck | null
   readonly isChecking: boolean
-  /** Includes fixes that let other servers reach this one. */
+  /** The fixes to run on this server, including fixes that let other servers reach it. */
   readonly repairs: readonly Repair[]
   /** Problems that setup cannot fix automatically. */
   readonly open: readonly Finding[]
-  /** Connectivity problems that are fixed on the other server. */
+  /** Connectivity problems that were found on this server but need a fix on the destination server. */
   readonly fixedOnPeer: readonly Finding[]
   readonly passed: readonly Finding[]
 }

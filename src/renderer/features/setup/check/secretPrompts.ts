@@ -13,7 +13,7 @@ import { hopOf } from '../../connections/sshErrorDetails.ts'
 export interface SecretPrompt {
   readonly machineId: string
   readonly kind: 'password' | 'passphrase' | 'code' | 'sudo'
-  /** 0 is the server, 1 and up are its jump hosts, and -1 is sudo. */
+  /** Identifies what needs the secret: 0 is the server, 1 and up are its jump hosts, and -1 is sudo. */
   readonly hop: number
   /** For example, `anna@10.40.0.11`. */
   readonly target: string
@@ -134,9 +134,9 @@ export const similarPrompts = (
   prompt.kind === 'code' ? [prompt] : prompts.filter((each) => each.kind === prompt.kind)
 
 export interface SecretSubmission {
-  /** Updates that switch logins to password authentication. They include the password, which the API never returns. */
+  /** A setup update that switches servers to password authentication and includes the entered password. */
   readonly choices: Partial<SetupChoices> | null
-  /** A null `machineId` means the shared login. */
+  /** A null `machineId` refers to the SSH credentials that the servers share. */
   readonly secrets: readonly { readonly machineId: string | null; readonly hop: number }[]
 }
 

@@ -1,4 +1,4 @@
-// Edits one server's login, or switches it back to the shared login.
+// Edits the SSH settings of one server, or switches the server back to the shared SSH settings.
 import { Button, Modal } from '@mantine/core'
 import type { ConnectionDraft } from '../../../../shared/model/connection.ts'
 import { machineEndpoint, type SetupMachine } from '../../../../shared/model/setup.ts'

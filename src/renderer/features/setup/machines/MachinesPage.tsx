@@ -1,4 +1,4 @@
-// The wizard's first page, where the user enters or selects servers and sets their shared login.
+// The wizard's first page, where the user enters or selects servers and provides SSH credentials for them.
 import { ActionIcon, Button, Textarea, Tooltip } from '@mantine/core'
 import { IconArrowRight, IconTrash, IconUserCog } from '@tabler/icons-react'
 import { type FormEvent, type KeyboardEvent, useCallback, useState } from 'react'

@@ -1,4 +1,5 @@
-// Edits the shared login and saves it as the user types. A password is submitted once and never shown again.
+// Edits the SSH settings that the servers share, and saves them as the user types. A password is submitted once
+// and never shown again.
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import { sharedLogin, type SharedLogin } from '../../../../shared/model/setup.ts'
@@ -25,7 +26,7 @@ export function SharedLoginPanel() {
   const { shared, machines } = setup.choices
   const form = useFormState({ initial: sharedForm(shared), validate: (each) => readShared(each, shared) })
   const { values, errors } = form
-  // Adding the first servers can change the shared user, so keep the field in sync.
+  // Adding the first servers can change the shared SSH username, so keep the field in sync.
   const [user, setUser] = useState(shared.user)
   if (user !== shared.user) {
     setUser(shared.user)
@@ -35,7 +36,7 @@ export function SharedLoginPanel() {
   const sharedLoginMachines = machines.filter((each) => each.way.kind === 'shared')
   const missingCount = sharedLoginMachines.filter((each) => setup.secretsMissing.includes(each.id)).length
   const hops = [values.login, ...values.jump]
-  // Whether a key needs a passphrase is unknown until it is used, so do not claim that one is saved.
+  // An SSH key may turn out to need a passphrase when it is first used, so only passwords are assumed to be saved.
   const isSecretSaved =
     isSaved ||
     (sharedLoginMachines.length > 0 && missingCount === 0 && hops.some((hop) => hop.auth === 'password'))
@@ -131,7 +132,7 @@ interface SharedLoginForm {
   readonly jump: readonly HopForm[]
 }
 
-/** The endpoint form requires a host, but the shared login has none. */
+/** The endpoint form requires a host, but the shared SSH settings do not include a host. */
 const placeholderHost = 'machine'
 
 function sharedForm(shared: SharedLogin): SharedLoginForm {

@@ -45,8 +45,8 @@ export function withConfiguredUsers(
 }
 
 /**
- * A server uses the shared login unless its line specifies different settings. If the list is empty and all
- * new servers specify the same username, that name becomes the shared login's user.
+ * A server uses the shared SSH settings unless its input line overrides them. If the setup has no servers yet
+ * and all new servers specify the same username, that name becomes the shared SSH username.
  */
 export function addHosts(choices: SetupChoices, hosts: readonly ParsedHost[]): AddResult {
   const logins = new Set(hosts.map((each) => each.user))
@@ -107,7 +107,7 @@ export const addDiscoveredHosts = (choices: SetupChoices, hosts: readonly Discov
 
 type Machines = Pick<SetupChoices, 'machines' | 'plans' | 'accepted'>
 
-/** Also removes the server's plan and accepted findings. */
+/** Removes a server from the setup, along with its role, advertise address and ignored problems. */
 export function withoutMachine({ machines, plans, accepted }: SetupChoices, id: string): Machines {
   return {
     machines: machines.filter((each) => each.id !== id),
@@ -125,7 +125,7 @@ const withRoute = ({ machines }: SetupChoices, id: string, route: Route): Login 
 export const withOwnLogin = (choices: SetupChoices, id: string, endpoint: SshEndpoint): Login =>
   withRoute(choices, id, { kind: 'own', endpoint })
 
-/** Keeps the server's host and port. */
+/** Switches a server to the shared SSH settings, but keeps its host and port. */
 export function withSharedLogin(choices: SetupChoices, id: string): Login {
   const route = choices.machines.find((each) => each.id === id)?.way
   if (route?.kind !== 'own') return { machines: choices.machines }

@@ -1,4 +1,4 @@
-// The buttons that start, stop, resume and undo a run.
+// The buttons that start, stop, resume and undo a swarm setup.
 import { Button } from '@mantine/core'
 import { IconArrowLeft, IconPlayerStop } from '@tabler/icons-react'
 import { useState, type ReactNode } from 'react'
@@ -20,7 +20,7 @@ export interface RunControls {
   readonly busy: boolean
   /** @param without IDs of servers to skip */
   readonly start: (without?: readonly string[]) => void
-  /** Shows why the run failed to start or stopped. Returns null if there is no error. */
+  /** Renders the error that stopped the setup or prevented it from starting. Returns null if there is no error. */
   readonly renderError: (operation: Operation | null) => ReactNode
 }
 
@@ -34,7 +34,7 @@ export function useRun(): RunControls {
       void request.run(async () => {
         await waitForSave()
         await client.setup.run({ id: setup.id, ...(without.length === 0 ? {} : { without: [...without] }) })
-        // The new run replaces the stopped operation, so clear that one from the tray.
+        // Restarting creates a new operation, so remove the previous operation from the tray.
         if (setup.operationId !== null) await client.actions.clear({ operationIds: [setup.operationId] })
       }),
     renderError: (operation) => {

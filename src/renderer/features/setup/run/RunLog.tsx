@@ -1,4 +1,4 @@
-// The run's log. It follows new output unless the user has scrolled up.
+// The setup log. It scrolls to new output automatically unless the user has scrolled up.
 import { useEffect, useRef } from 'react'
 import type { Operation } from '../../../../shared/model/operation.ts'
 import { Panel } from '../../../ui/Panel.tsx'

@@ -1,4 +1,5 @@
-// Groups a run's steps by server. Matches them to the plan by title, then by a server name in the title.
+// Groups setup steps by server. The server comes from the planned step with the same title or, if there is no
+// such step, from a server name in the title.
 import type { Operation, OperationStep } from '../../../../shared/model/operation.ts'
 import type { Setup } from '../../../../shared/model/setup.ts'
 

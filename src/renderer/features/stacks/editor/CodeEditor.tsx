@@ -171,7 +171,7 @@ const DEBOUNCE_ABOVE_CHARS = 50_000
 const CHANGE_DEBOUNCE_MS = 400
 
 interface DockerfileState {
-  /** The previous line ended with a backslash. */
+  /** True if the previous line ended with a backslash. */
   isContinued: boolean
 }
 

@@ -67,15 +67,15 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
   const { data } = sourceQuery
   const [search, setSearch] = useSearchParams()
   const operations = useOperations()
-  // After a successful deploy, replace the draft with the latest revision, because a stored draft omits secret
-  // variables. After a failed deploy, keep the draft.
+  // After a successful deploy, load the latest revision instead of the draft, because drafts are stored without
+  // their secret variables. After a failed deploy, keep the draft.
   const isDraftDeployed = draft !== null && search.get('step') !== 'deploy' && isDeployed(draft, operations)
   useEffect(() => {
     if (!isDraftDeployed) return
     setDraft(null)
     void queryClient.resetQueries({ queryKey: sourceQueryOptions.queryKey })
   })
-  // Memoized because a new object would validate the files and compute the plan again.
+  // Memoized, because a new draft object would trigger validation and planning again.
   const initialDraft = useMemo(
     () => (data === undefined ? null : createDraft(data.source, stack)),
     [data, stack],

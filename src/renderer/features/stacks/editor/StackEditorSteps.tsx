@@ -89,7 +89,7 @@ export function StackEditorSteps(props: StackEditorStepsProps) {
           onCancel={() => goTo({})}
           onAccepted={(accepted) => {
             const key = draftKey(connectionId, stack)
-            // Link the draft to the deploy only if the user has not edited the files in the meantime.
+            // Store the operation ID in the draft only if the files have not been edited since the deploy was submitted.
             if ((readDraft(key) ?? draft).source === draft.source)
               onDraft({ ...draft, operation: accepted.id })
             moveDraft(key, draftKey(connectionId, name))

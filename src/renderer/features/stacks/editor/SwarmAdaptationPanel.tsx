@@ -217,7 +217,7 @@ function BuildButton({ adaptation, image: typed, onImage }: BuildButtonProps) {
   const nodes = useBuildNodes()
   const { build } = adaptation
   if (build === undefined) return null
-  // Use `build.image`, which has its variables resolved, unless the input has changed since it was computed.
+  // Prefer `build.image`, in which variables are resolved, unless the user has since typed a different image name.
   const image = typed === adaptation.text ? build.image : typed
   const open = () =>
     openDialog(

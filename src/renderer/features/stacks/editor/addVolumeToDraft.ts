@@ -13,7 +13,7 @@ export interface VolumeForFile {
   readonly name: string
   /** The volume's driver options. Any password in them is replaced with a variable. */
   readonly options: Readonly<Record<string, string>>
-  /** The volume already exists under exactly this name, without a stack prefix. */
+  /** True if the volume already exists under exactly this name, so no stack prefix must be added. */
   readonly keepsName?: boolean
   /** The share's password, if known. It is stored in a variable. */
   readonly password?: string

@@ -6,7 +6,7 @@ import { keyAt, keysUnder } from '../../../../shared/compose/composeKeys.ts'
 import { getClusterCompletions, emptyLiveNames, type LiveNames } from './clusterCompletions.ts'
 import { findKeyAt, getYamlPosition, type YamlPosition } from './yamlPath.ts'
 
-/** The names offered by autocomplete. They come from the stack's files, and `live` adds the cluster's objects. */
+/** The names offered by autocomplete. All come from the stack's files, except `live`, which lists cluster objects. */
 export interface KnownNames {
   readonly services: readonly string[]
   readonly networks: readonly string[]

@@ -32,7 +32,7 @@ export function withFiles(source: StackSource, added: readonly StackFile[]): Sta
   return { ...source, files: [...source.files.filter((file) => !paths.has(file.path)), ...added] }
 }
 
-/** Returns null if this is the last Compose file. */
+/** Removes a file. Returns null if no Compose file would remain. */
 export function withoutFile(source: StackSource, path: string): StackSource | null {
   const compose = source.compose.filter((each) => each !== path)
   if (compose.length === 0) return null
@@ -60,7 +60,7 @@ export function validatePath(
   return null
 }
 
-/** Adds a file to the merged Compose files, or removes it from them. The last Compose file is never removed. */
+/** Sets whether a file is one of the Compose files that are merged. At least one Compose file always remains. */
 export function withMerged(source: StackSource, path: string, merged: boolean): StackSource {
   const others = source.compose.filter((each) => each !== path)
   if (merged) return { ...source, compose: [...others, path] }

@@ -109,7 +109,7 @@ function hashOf(source: StackSource): string {
   return `${source.files.length}.${hash >>> 0}`
 }
 
-/** True if the draft's deploy succeeded. An unedited draft counts as deployed as soon as its deploy ends. */
+/** True if deploying the draft succeeded, or if the draft has no edits and the deploy finished with any result. */
 export function isDeployed(
   draft: StackDraft,
   operations: readonly Pick<Operation, 'id' | 'state'>[],
@@ -121,7 +121,7 @@ export function isDeployed(
 
 export const isDirty = (draft: StackDraft): boolean => fingerprint(draft.source) !== draft.begun
 
-/** Matches broadly on purpose. After a false positive, the user only has to enter the value again on reload. */
+/** Errs on the side of treating a variable as secret. At worst, the user must enter it again after a reload. */
 const isSensitive = (name: string, value?: string): boolean => mayBeSecret(name, value) || /key/i.test(name)
 
 /**

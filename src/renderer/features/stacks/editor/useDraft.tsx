@@ -70,7 +70,7 @@ export function useDraft(key: string): DraftState {
   }
 }
 
-/** @param name may be empty */
+/** @param name the stack name, which may be empty */
 export const createDraft = (source: StackSource, name: string): StackDraft => ({
   name,
   source,

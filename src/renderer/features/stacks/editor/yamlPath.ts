@@ -17,7 +17,7 @@ interface Segment {
   readonly indent: number
   readonly kind: 'key' | 'item'
   readonly name: string
-  /** Column at which its value begins. */
+  /** The column at which the segment's value starts. */
   readonly value: number
 }
 

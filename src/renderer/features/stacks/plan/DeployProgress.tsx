@@ -34,7 +34,7 @@ import classes from './Plan.module.css'
 export interface DeployProgressProps {
   readonly connectionId: string
   readonly stack: string
-  /** Null if the operation was cleared or lost in a restart. */
+  /** Null if the user cleared the operation or it was lost when Swarmdeck restarted. */
   readonly operation: Operation | null
   readonly files: EditableFiles
   readonly onEdit: () => void

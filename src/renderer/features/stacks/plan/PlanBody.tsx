@@ -78,7 +78,7 @@ function ItemPanel({ item }: { readonly item: PlanItem }) {
   )
 }
 
-// Compares a volume's definition in the files with the volume on each node. Identical nodes share a row.
+// Compares a volume's definition in the files with the volume on each node. Nodes with the same result share a row.
 
 type VolumeNode = PlanVolume['nodes'][number]
 

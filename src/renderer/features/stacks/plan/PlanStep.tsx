@@ -36,7 +36,7 @@ export interface PlanStepProps {
   readonly connectionId: string
   readonly stack: string
   readonly planned: PlanInput
-  /** Initial options. By default, no services are pruned and all images are resolved. */
+  /** The initial plan options. By default, no services are pruned and all image tags are resolved to digests. */
   readonly choices?: PlanOptions
   /** Renders the page header. `note` shows when the plan was computed. */
   readonly renderHead: (note: ReactNode) => ReactNode

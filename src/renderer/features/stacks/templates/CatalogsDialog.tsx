@@ -1,4 +1,4 @@
-// Lists template catalogs and their unusable entries, and adds new catalogs by Git URL.
+// Lists template catalogs, reports templates that cannot be used, and lets the user add a catalog by Git URL.
 import { ActionIcon, Button, Tooltip } from '@mantine/core'
 import { IconRefresh, IconTrash } from '@tabler/icons-react'
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
