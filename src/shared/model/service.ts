@@ -64,7 +64,7 @@ export const updateState = z.enum([
 ])
 export type UpdateState = z.infer<typeof updateState>
 
-/** A task that was rescheduled because its node is down, and so started without its local volume data. */
+/** A task that started on another node without its local volume data, because its original node is down. */
 export const withoutData = z.object({
   /** The IDs of the task and of the node that has the data. */
   task: z.string(),

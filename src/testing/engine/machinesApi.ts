@@ -16,7 +16,7 @@ export interface FakeNode {
   availability: string
   labels: Record<string, string>
   version: number
-  /** If omitted, the node last changed long ago. */
+  /** If omitted, the node is treated as not recently updated. */
   updatedAt?: string
 }
 interface SharedSwarm {

@@ -116,7 +116,7 @@ async function updateRules(
     const engine = await tools.engine(signal)
     const users = (await readServiceMounts(engine, signal)).get(from) ?? []
     if (users.length === 0 || from !== to.name) return users.length > 0
-    // The old and new volumes have the same name, so the old volume is in use only if a task runs on another node.
+    // Both volumes have the same name, so only tasks outside the destination nodes use the old volume.
     const filters = { service: users.map(({ id }) => id), 'desired-state': ['running'] }
     const names = { service: () => undefined, nodeName: () => undefined }
     const tasks = await readTasks(engine, filters, names, signal)

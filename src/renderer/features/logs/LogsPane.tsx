@@ -462,7 +462,7 @@ function NoLines({ stream, name, isHistorySearch, isRange, onAll }: NoLinesProps
   if (stream.tasks.size === 0) {
     return (
       <EmptyState title="Not started yet">
-        No task of {name} has started a container, so there is no output. See the Tasks tab for the reason.
+        {name} has no logs because none of its containers have started. See the Tasks tab for the reason.
       </EmptyState>
     )
   }
