@@ -9,6 +9,7 @@ import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import type { Log } from '../../core/deps.ts'
 import type { AppStore } from '../../core/store/appStore.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
+import { Semaphore } from '../../core/jobs/semaphore.ts'
 import { shouldResumeDeploy } from './recordBuild.ts'
 
 export interface WatchedApp {
@@ -72,7 +73,7 @@ export class CommitWatch {
   readonly #abortController = new AbortController()
   /** The ids of the checks that are running or queued. */
   readonly #inProgress = new Set<string>()
-  readonly #queue: Array<() => void> = []
+  readonly #slots = new Semaphore(MAX_CONCURRENT_CHECKS)
   #webhookCount = 0
   #holdsLease = (): boolean => false
 
@@ -152,17 +153,16 @@ export class CommitWatch {
     if (this.#inProgress.has(id)) return
     this.#inProgress.add(id)
     const webhookCount = this.#webhookCount
-    if (this.#inProgress.size > MAX_CONCURRENT_CHECKS)
-      await new Promise<void>((resolve) => void this.#queue.push(resolve))
+    let release: (() => void) | undefined
     try {
-      this.#abortController.signal.throwIfAborted()
+      release = await this.#slots.acquire(this.#abortController.signal)
       await check()
     } catch (error) {
       if (!this.#abortController.signal.aborted)
         this.#deps.log('error', 'A followed branch could not be checked', { id, error: String(error) })
     } finally {
       this.#inProgress.delete(id)
-      this.#queue.shift()?.()
+      release?.()
       if (webhookCount !== this.#webhookCount) this.#startPoll()
     }
   }
