@@ -49,7 +49,7 @@ import { removeNetworkStep, removeSecretStep, removeServiceStep, removeVolumeSte
 
 type AddDatabase = ActionOf<'database.add'>
 
-/** Marks a network as belonging to a database, so it is removed with it. */
+/** Marks a network that is removed together with its database. */
 const networkLabel = 'swarmdeck.database.network'
 
 const PASSWORD_BYTES = 24
