@@ -29,6 +29,7 @@ export const vmPackages: RequiredPackages = {
   'user-mode-linux': ['linux.uml'],
   debootstrap: ['debootstrap'],
   e2fsprogs: ['mke2fs'],
+  'build-essential': ['gcc'],
 }
 
 /** Resolves to null once everything is installed, or to a message that lists the missing packages. */

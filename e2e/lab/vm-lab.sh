@@ -2,7 +2,7 @@
 # Runs the lab of lab.sh in a VM whose kernel has features that this computer's may lack: NFS and CIFS (clients and servers)
 # and IPVS (for the ingress routing mesh). The VM is User Mode Linux, a kernel that runs as an ordinary process. It needs no
 # KVM, so it also works inside another VM, and programs run at nearly full speed. Needs root and these Debian packages:
-#   user-mode-linux debootstrap e2fsprogs iproute2 openssh-client
+#   user-mode-linux debootstrap gcc libc6-dev e2fsprogs iproute2 openssh-client
 #
 #   vm-lab.sh check          check that the VM can run here; prints the reason if it cannot
 #   vm-lab.sh build          build the disk image (takes a few minutes; cached in $VM)
@@ -39,8 +39,8 @@ check() {
   local tool missing=''
   [ "$(uname -s)" = Linux ] && [ "$(uname -m)" = x86_64 ] || fail "needs Linux on x86_64, this is $(uname -sm)"
   [ "$(id -u)" = 0 ] || fail "needs root to create the VM's disk and network device"
-  for tool in linux.uml debootstrap mke2fs ip ssh; do command -v "$tool" >/dev/null || missing="$missing $tool"; done
-  [ -z "$missing" ] || fail "these programs are missing:$missing (apt-get install user-mode-linux debootstrap e2fsprogs iproute2 openssh-client)"
+  for tool in linux.uml debootstrap gcc mke2fs ip ssh; do command -v "$tool" >/dev/null || missing="$missing $tool"; done
+  [ -z "$missing" ] || fail "these programs are missing:$missing (apt-get install user-mode-linux debootstrap gcc libc6-dev e2fsprogs iproute2 openssh-client)"
   [ -e /dev/net/tun ] || fail "needs /dev/net/tun for the VM's network"
 }
 
@@ -133,13 +133,14 @@ up() {
   ! running || fail "the VM is already running (run vm-lab.sh down first)"
   [ -e "$VM/base.img" ] && [ "$(cat "$VM/scripts" 2>/dev/null)" = "$(scripts_checksum)" ] || build
   rm -f "$VM/disk.cow" "$VM/pid"
+  gcc -Wall -Werror -shared -fPIC -o "$VM/pad-xsave.so" "$HERE/pad-xsave.c"
   ip link del "$TAP" 2>/dev/null || true                 # left over from a killed VM
   [ -z "$(ip -o -4 addr show to "$LINK.0/24")" ] || fail "the addresses $LINK.x are in use here; choose others with VM_NET="
   ip tuntap add dev "$TAP" mode tap; ip addr add "$LINK.1/24" dev "$TAP"; ip link set "$TAP" up
   # User Mode Linux starts a host process for each guest process. A PID namespace makes them all exit with the kernel.
   # It is pinned to one CPU, because each system call switches between two processes, which is much slower across CPUs.
   setsid env -u TMPDIR taskset -c "$(taskset -pc $$ | grep -o '[0-9]*$')" unshare --pid --fork --kill-child --mount-proc \
-    linux.uml mem="${MEMORY:-4096}M" ubd0="$VM/disk.cow,$VM/base.img" root=/dev/ubda rw init=/init quiet \
+    env LD_PRELOAD="$VM/pad-xsave.so" linux.uml mem="${MEMORY:-4096}M" ubd0="$VM/disk.cow,$VM/base.img" root=/dev/ubda rw init=/init quiet \
     eth0=tuntap,"$TAP" con=null con0=null,fd:1 \
     lab_nodes="${NODES:-3}" lab_address="$LINK.2" </dev/null >"$VM/console.log" 2>&1 &
   identity $! >"$VM/pid"; disown
@@ -149,7 +150,7 @@ up() {
     # After a panic, the kernel keeps running and uses a whole CPU.
     if grep -q 'Kernel panic' "$VM/console.log"; then
       down
-      fail "the VM's kernel crashed; see $VM/console.log. Debian 12's User Mode Linux cannot run on processors with AMX (grep amx_tile /proc/cpuinfo)."
+      fail "the VM's kernel crashed; see $VM/console.log"
     fi
     case $(inside 'ls /run/lab-*' 2>/dev/null || true) in
       *lab-ready*) tail -n 1 "$VM/console.log"; return 0 ;;
