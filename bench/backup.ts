@@ -1,6 +1,6 @@
 // Times the backup of a 1 GB volume over SSH against tar and zstd, with unlimited bandwidth and at 100 Mbit/s.
 // BENCH_BACKUP_MB sets another size for a trial run, which does not replace the recorded results.
-import '../src/main/core/platform/smallHeap.ts'
+import '../src/main/core/platform/v8MemoryFlags.ts'
 import { execFile, execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { cpus, loadavg, tmpdir } from 'node:os'

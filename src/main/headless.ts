@@ -1,6 +1,6 @@
 // The entry point of the browser host, which serves the application over HTTP in plain Node.js without
 // Electron. It is for servers without a display, scripts and end-to-end tests.
-import './core/platform/smallHeap.ts'
+import './core/platform/v8MemoryFlags.ts'
 import { homedir, hostname, networkInterfaces } from 'node:os'
 import { resolve } from 'node:path'
 import { contract, type Handlers } from '../shared/contract/index.ts'

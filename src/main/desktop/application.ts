@@ -16,7 +16,7 @@ import { version } from '../core/version.ts'
 import { systemFetch } from './systemFetch.ts'
 
 /** The small-heap V8 flags are set after startup, because they add garbage collections and invalidate the compile cache. */
-const SMALL_HEAP_DELAY_MS = 2000
+const V8_MEMORY_FLAGS_DELAY_MS = 2000
 
 export interface DesktopApplication extends App {
   /** The API client that the desktop shell uses. */
@@ -49,7 +49,7 @@ export async function openApplication(
     fetch: systemFetch,
     isOnline: () => net.isOnline(),
   })
-  setTimeout(() => void import('../core/platform/smallHeap.ts'), SMALL_HEAP_DELAY_MS)
+  setTimeout(() => void import('../core/platform/v8MemoryFlags.ts'), V8_MEMORY_FLAGS_DELAY_MS)
   const onFault = (method: string, error: unknown): void => deps.log('error', `${method} failed`, { error })
   const windowContract = { ...contract, ...desktopContract }
   return {
