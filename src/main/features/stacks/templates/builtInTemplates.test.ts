@@ -8,6 +8,7 @@ import { testApp, type TestApp } from '../../../../testing/appFixture.ts'
 import { loadStack } from '../../../core/compose/loadStack.ts'
 import * as inheritedVariables from '../inheritedVariables.ts'
 import { revisionFixture } from '../../../../testing/stacks/revisionFixture.ts'
+import { DIGEST_ALIASES } from './digestAliases.ts'
 import { findDeployedOrigin } from './firstVisit.ts'
 import { builtInTemplates } from './builtIn/index.ts'
 
@@ -222,4 +223,10 @@ it('warns about Umami’s default login', () => {
     access: 'defaultLogin',
     note: expect.stringMatching(/admin.*umami.*change the password/),
   })
+})
+
+it('keeps the previous hash of each reworded template', () => {
+  expect(builtInTemplates.map(({ digest }) => digest)).toEqual(
+    expect.arrayContaining([...DIGEST_ALIASES.values()]),
+  )
 })

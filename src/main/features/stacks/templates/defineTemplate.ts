@@ -2,6 +2,7 @@
 // Placement and routing are added by `fillTemplate`.
 import type { z } from 'zod'
 import { templateField, type FirstVisit, type TemplateField } from '../../../../shared/model/template.ts'
+import { DIGEST_ALIASES } from './digestAliases.ts'
 import { generateValue } from './generateValue.ts'
 import {
   digestOf,
@@ -57,6 +58,7 @@ export function defineTemplate(definition: TemplateDefinition): Template {
   const { id, name, version, sentence, category, memory, storage = '', site, compose, files = {} } = template
   const { place, creates, secretFiles } = summarizeCompose(compose)
   const fields = (template.asks ?? []).map((field): TemplateField => templateField.parse(field))
+  const digest = digestOf(template)
   return {
     entry: {
       catalogue: '',
@@ -74,7 +76,7 @@ export function defineTemplate(definition: TemplateDefinition): Template {
       firstVisit,
       creates,
     },
-    digest: digestOf(template),
+    digest: DIGEST_ALIASES.get(digest) ?? digest,
     isHidden,
     site,
     firstVisitOf: (origin) => (openIf?.applies(origin) ? { access: 'open', note: openIf.note } : firstVisit),

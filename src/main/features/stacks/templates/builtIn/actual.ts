@@ -5,7 +5,7 @@ export const actual = defineTemplate({
   id: 'actual',
   name: 'Actual Budget',
   version: pinnedVersion('actualbudget/actual-server'),
-  sentence: 'Household budget in envelopes',
+  sentence: 'Personal finance with envelope budgeting',
   category: 'Office',
   memory: '256 MiB',
   storage: '1 GiB',

@@ -5,7 +5,7 @@ export const adguardHome = defineTemplate({
   id: 'adguard-home',
   name: 'AdGuard Home',
   version: pinnedVersion('adguard/adguardhome'),
-  sentence: 'DNS for your network, without ads and trackers',
+  sentence: 'DNS server that blocks ads and trackers',
   category: 'Network',
   memory: '128 MiB',
   storage: '1 GiB',
@@ -13,7 +13,7 @@ export const adguardHome = defineTemplate({
   asks: [
     {
       name: 'DNS_PORT',
-      label: 'Port for DNS',
+      label: 'DNS port',
       description:
         'Devices use port 53. It must be free on the chosen node, where systemd-resolved often holds it.',
       of: 'port',

@@ -13,13 +13,14 @@ export const cronJob = defineTemplate({
     {
       name: 'JOB_IMAGE',
       label: 'Image',
-      description: 'With what the script needs, and busybox’s cron.',
+      description: 'Must include BusyBox cron and the tools that the script needs.',
       value: pinnedImage('alpine'),
     },
     {
       name: 'TIME_ZONE',
       label: 'Time zone',
-      description: 'As in CET-1CEST,M3.5.0,M10.5.0/3. Names such as Europe/Berlin need an image with tzdata.',
+      description:
+        'For example, CET-1CEST,M3.5.0,M10.5.0/3. Names such as Europe/Berlin need an image with tzdata.',
       value: 'UTC',
     },
   ],

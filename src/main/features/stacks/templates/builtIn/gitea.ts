@@ -11,7 +11,7 @@ export const gitea = defineTemplate({
   memory: '256 MiB',
   storage: '5 GiB',
   site: { service: 'gitea', port: 3000 },
-  asks: [{ name: 'SSH_PORT', label: 'Port for git over SSH', of: 'port', value: '2222' }],
+  asks: [{ name: 'SSH_PORT', label: 'Git SSH port', of: 'port', value: '2222' }],
   checkedAgainst: [{ repository: 'go-gitea/gitea', version: 'v1.25.4' }],
   firstVisit: {
     access: 'firstVisitor',

@@ -6,7 +6,7 @@ export const immich = defineTemplate({
   id: 'immich',
   name: 'Immich',
   version: pinnedVersion('ghcr.io/immich-app/immich-server'),
-  sentence: 'Photos and videos from your phones',
+  sentence: 'Photo and video backup for your phone',
   category: 'Media',
   memory: '6 GiB',
   storage: '100 GiB or more',

@@ -6,14 +6,14 @@ export const monitoring = defineTemplate({
   id: 'monitoring',
   name: 'Prometheus and Grafana',
   version: pinnedVersion('prom/prometheus'),
-  sentence: 'Figures of every node, as dashboards',
+  sentence: 'Metrics and dashboards for every node',
   category: 'Monitoring',
   memory: '1 GiB',
   storage: '10 GiB',
   site: { service: 'grafana', port: 3000 },
   asks: [
-    { name: 'grafana_password', label: 'Password of admin', of: 'password' },
-    { name: 'KEEP', label: 'Keep figures for', description: 'As in 15d.', value: '15d' },
+    { name: 'grafana_password', label: 'Admin password', of: 'password' },
+    { name: 'KEEP', label: 'Metrics retention', description: 'For example, 15d.', value: '15d' },
   ],
   checkedAgainst: [
     { repository: 'prometheus/prometheus', version: 'v3.13.2' },

@@ -6,7 +6,7 @@ export const n8n = defineTemplate({
   id: 'n8n',
   name: 'n8n',
   version: pinnedVersion('n8nio/n8n'),
-  sentence: 'Connects services and runs workflows',
+  sentence: 'Workflow automation',
   category: 'Development',
   memory: '512 MiB',
   storage: '1 GiB',

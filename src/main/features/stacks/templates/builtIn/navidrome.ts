@@ -6,7 +6,7 @@ export const navidrome = defineTemplate({
   id: 'navidrome',
   name: 'Navidrome',
   version: pinnedVersion('deluan/navidrome'),
-  sentence: 'Your music, in the apps of Subsonic',
+  sentence: 'Music server compatible with Subsonic apps',
   category: 'Media',
   memory: '256 MiB',
   storage: 'your music',

@@ -12,7 +12,7 @@ export const nextcloud = defineTemplate({
   storage: '20 GiB or more',
   site: { service: 'nextcloud', port: 80, published: 8080, domain: 'needed' },
   asks: [
-    { name: 'ADMIN_USER', label: 'First login', value: 'admin' },
+    { name: 'ADMIN_USER', label: 'Admin user name', value: 'admin' },
     { name: 'admin_password', label: 'Password', of: 'password' },
   ],
   checkedAgainst: [{ repository: 'nextcloud/docker', version: '40916c0cb9' }],

@@ -10,7 +10,7 @@ export const ntfy = defineTemplate({
   memory: '64 MiB',
   storage: '1 GiB',
   site: { service: 'ntfy', port: 80, published: 8085 },
-  asks: [{ name: 'admin_password', label: 'Password of admin', of: 'password' }],
+  asks: [{ name: 'admin_password', label: 'Admin password', of: 'password' }],
   checkedAgainst: [{ repository: 'binwiederhier/ntfy', version: 'v2.13.0' }],
   firstVisit: {
     access: 'login',

@@ -6,14 +6,14 @@ export const syncthing = defineTemplate({
   id: 'syncthing',
   name: 'Syncthing',
   version: pinnedVersion('syncthing/syncthing'),
-  sentence: 'The same files on all your devices',
+  sentence: 'File synchronization between devices',
   category: 'Files',
   memory: '256 MiB',
   storage: '10 GiB or more',
   site: { service: 'syncthing', port: 8384 },
   asks: [
-    { name: 'admin_password', label: 'Password of admin', of: 'password' },
-    { name: 'SYNC_PORT', label: 'Port for devices', of: 'port', value: '22000' },
+    { name: 'admin_password', label: 'Admin password', of: 'password' },
+    { name: 'SYNC_PORT', label: 'Sync port', of: 'port', value: '22000' },
   ],
   checkedAgainst: [{ repository: 'syncthing/syncthing', version: 'v2.1.3' }],
   firstVisit: {

@@ -7,21 +7,21 @@ export const traefik = defineTemplate({
   id: 'traefik',
   name: 'Traefik with Let’s Encrypt',
   version: pinnedVersion('traefik'),
-  sentence: 'Addresses and HTTPS certificates for all stacks, and a first site',
+  sentence: 'Reverse proxy with automatic HTTPS and a test site',
   category: 'Network',
   memory: '64 MiB',
   asks: [
-    { name: 'ACME_EMAIL', label: 'E-mail for Let’s Encrypt' },
+    { name: 'ACME_EMAIL', label: 'Email for Let’s Encrypt' },
     {
       name: 'FIRST_SITE',
-      label: 'First site',
-      description: 'A domain that leads to the node, as in whoami.example.com.',
+      label: 'Test site domain',
+      description: 'A domain that points to the node, such as whoami.example.com.',
     },
   ],
   checkedAgainst: [{ repository: 'traefik/traefik-library-image', version: 'v3.7' }],
   firstVisit: {
     access: 'open',
-    note: 'The first site is a public test page that shows request headers and internal addresses. Remove the whoami service once HTTPS works. Traefik’s dashboard is off.',
+    note: 'The test site is a public page that shows request headers and internal addresses. Remove the whoami service once HTTPS works. Traefik’s dashboard is off.',
   },
   compose: `services:
   traefik:
