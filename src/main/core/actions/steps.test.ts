@@ -150,7 +150,7 @@ describe('steps with dependencies', () => {
     expect(seen.at(-1)?.steps).toMatchObject([
       { state: 'done', detail: 'It was there' },
       { state: 'done' },
-      { state: 'skipped', detail: 'Not begun' },
+      { state: 'skipped', detail: 'Not started' },
     ])
     expect(seen.at(-1)).toMatchObject({ state: 'stopped', detail: 'Stopped. Half done' })
   })

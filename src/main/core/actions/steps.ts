@@ -296,7 +296,7 @@ class StepTracker {
 
   skipRemaining(): void {
     for (const [index, { state }] of this.#list.entries()) {
-      if (state === 'waiting') this.mark(index, 'skipped', 'Not begun')
+      if (state === 'waiting') this.mark(index, 'skipped', 'Not started')
     }
     if (this.end === null && this.failed !== null) this.end = { error: this.failed }
   }

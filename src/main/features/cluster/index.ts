@@ -11,7 +11,7 @@ import type { ClusterTools } from './clusterTools.ts'
 import { clusterActions } from './actions.ts'
 
 export { dockerRootDir, isActiveManager, waitForMembership } from './restartChecks.ts'
-export { parseOnlyManagerTitle, outsideSwarmDetail, parseReplacedFolder } from './journaledStepText.ts'
+export { parseOnlyManagerTitle, isOutsideSwarmDetail, parseReplacedFolder } from './journaledStepText.ts'
 export { startNewCluster, waitForLeadership } from './newCluster.ts'
 export { OfflineJob } from './raftState/offlineJob.ts'
 export { serviceCommand, defaultService } from './raftState/engineService.ts'

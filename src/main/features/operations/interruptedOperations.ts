@@ -108,7 +108,7 @@ export function toInterruptedOperation(
     detail: effect.detail,
     steps: operation.steps.map((step) => {
       if (step.state === 'running') return { ...step, state: 'skipped', detail: 'Interrupted' }
-      return step.state === 'waiting' ? { ...step, state: 'skipped', detail: 'Not begun' } : step
+      return step.state === 'waiting' ? { ...step, state: 'skipped', detail: 'Not started' } : step
     }),
     error: error.toData(),
     endedAt: at,

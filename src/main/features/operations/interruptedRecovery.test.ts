@@ -92,11 +92,27 @@ it.each(['Decrypt the node key on node4', 'Open the key of node4 with the unlock
   },
 )
 
-it('gives the manual command if Docker was started outside the swarm', () => {
+it.each([outsideSwarmDetail, 'Its engine runs in no swarm yet, with all it knew on its disk'])(
+  'gives the manual command after "%s"',
+  (detail) => {
+    const steps: OperationStep[] = [
+      { title: 'Start the engine of node4 in no swarm', state: 'done', detail },
+      { title: onlyManagerTitle('node4'), state: 'running', detail: 'Forcing a new cluster on node4' },
+    ]
+    const { log } = describeInterruptedRecovery({ action: { kind: 'swarm.forceNew' }, steps })
+    expect(log[0]).toContain('on node4: docker swarm init --force-new-cluster.')
+  },
+)
+
+it.each([
+  ['Not started', replacedDetail(folder)],
+  ['Not begun', `Done; what was there is kept as ${folder}`],
+])('recognizes a step that was skipped as "%s", and the previous data folder', (skipped, replaced) => {
   const steps: OperationStep[] = [
-    { title: 'Start the engine of node4 in no swarm', state: 'done', detail: outsideSwarmDetail },
-    { title: onlyManagerTitle('node4'), state: 'running', detail: 'Forcing a new cluster on node4' },
+    { title: 'Replace the swarm data', state: 'done', detail: replaced },
+    { title: onlyManagerTitle('node4'), state: 'skipped', detail: skipped },
   ]
-  const { log } = describeInterruptedRecovery({ action: { kind: 'swarm.forceNew' }, steps })
-  expect(log[0]).toContain('on node4: docker swarm init --force-new-cluster.')
+  const { detail, log } = describeInterruptedRecovery({ action: restore, steps })
+  expect(detail).toMatch(/^node4 is unchanged/)
+  expect(log[2]).toContain('test -d swarm.before-restore-20260131T100000Z')
 })

@@ -6,7 +6,7 @@ import type { Operation } from '../../../shared/model/operation.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import {
   parseOnlyManagerTitle,
-  outsideSwarmDetail,
+  isOutsideSwarmDetail,
   parseReplacedFolder,
   serviceCommand,
   defaultService,
@@ -29,7 +29,8 @@ export function describeInterruptedRecovery({
   if (forceNewStep === undefined || name === null) return { detail: 'No step had started', log: [] }
   const folder = steps.map((step) => parseReplacedFolder(step.detail)).find((found) => found !== null) ?? null
   if (forceNewStep.state === 'done') return { detail: `${name} is the leader`, log: [] }
-  if (forceNewStep.state === 'waiting' || forceNewStep.detail === 'Not begun') {
+  // Journals from earlier releases use "Not begun".
+  if (forceNewStep.state === 'waiting' || ['Not started', 'Not begun'].includes(forceNewStep.detail)) {
     const detail = `${name} is unchanged, or rolls back automatically within a few minutes`
     if (folder === null) return { detail, log: [] }
     // A swarm's only manager elects itself, and the node does not roll back once it is the leader.
@@ -43,7 +44,7 @@ export function describeInterruptedRecovery({
   }
   const detail = `It is not known whether ${name} is the leader`
   // Docker was started outside any swarm, so the cluster page cannot offer a recovery.
-  const isOutsideSwarm = steps.some((step) => step.detail === outsideSwarmDetail)
+  const isOutsideSwarm = steps.some((step) => isOutsideSwarmDetail(step.detail))
   const continueHint = isOutsideSwarm
     ? `If there is no leader, continue by running this on ${name}: docker swarm init --force-new-cluster. Creating a swarm there in any other way erases its swarm data.`
     : `If there is no leader, continue on the cluster page, which offers to force a new cluster on ${name}.`

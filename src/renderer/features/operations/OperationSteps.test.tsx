@@ -102,7 +102,7 @@ test('a failed step stays visible with its reason', () => {
       steps: [
         { title: 'Pause node3', state: 'done', detail: '' },
         { title: 'Wait until web runs elsewhere too', state: 'failed', detail: 'no suitable node' },
-        { title: 'Drain node3', state: 'skipped', detail: 'Not begun' },
+        { title: 'Drain node3', state: 'skipped', detail: 'Not started' },
       ],
       error: new AppError('engine.failed', 'No second task runs elsewhere. node3 is paused.').toData(),
     }),
