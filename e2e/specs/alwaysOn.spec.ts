@@ -37,7 +37,7 @@ test('the window can switch to the always-on host', { tag: '@lab' }, async ({ la
   await page.getByRole('link', { name: 'Automation' }).click()
   await page.getByRole('button', { name: /^Free space/ }).click()
   await page.getByRole('dialog').getByRole('button', { name: 'Create rule' }).click()
-  const rule = page.getByRole('row', { name: /Free space on full nodes/ })
+  const rule = page.getByRole('row', { name: /Clean up nodes low on disk space/ })
   await expect(rule).toBeVisible()
 
   await lab.exec('node2', 'sh', '-c', killService)

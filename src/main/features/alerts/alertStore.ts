@@ -10,7 +10,7 @@ import {
   type AlertRule,
 } from '../../../shared/model/alert.ts'
 import { withStoreErrors } from '../../core/store/database.ts'
-import { FIRST_RELEASE_RULE_IDS, defaultAlertRules } from './defaultRules.ts'
+import { FIRST_RELEASE_RULE_IDS, defaultAlertRules, withLegacyName } from './defaultRules.ts'
 
 const settings = z.object({
   rules: z.array(alertRule),
@@ -103,6 +103,9 @@ const MAX_RESOLVED_ALERTS = 200
 const RETENTION_DAYS = 30
 const DAY_MS = 24 * 3_600_000
 
+const serializeSettings = (value: AlertSettings): string =>
+  JSON.stringify({ ...value, offered: defaultAlertRules.map(({ id }) => id) })
+
 export function createAlertStore(database: DatabaseSync): AlertStore {
   const read = (condition: string, ...values: (string | number)[]): z.infer<typeof row>[] =>
     withStoreErrors('read the alerts', () =>
@@ -116,17 +119,23 @@ export function createAlertStore(database: DatabaseSync): AlertStore {
       Number(database.prepare(statement).run(...values).lastInsertRowid),
     )
   const alerts = (rows: readonly z.infer<typeof row>[]): Alert[] => rows.map((each) => each.alert)
+  // A new installation stores the default rules. Unstored defaults therefore belong to an upgraded installation,
+  // and keep the names that its alert history refers to.
+  write(
+    'INSERT OR IGNORE INTO alert_settings (id, document) SELECT 1, ? WHERE NOT EXISTS (SELECT 1 FROM connections)',
+    serializeSettings({ rules: defaultAlertRules, channels: [] }),
+  )
   const readSettings = (): AlertSettings =>
     withStoreErrors('read the alert rules', () => {
       const stored = database.prepare('SELECT document FROM alert_settings').get()
-      if (stored === undefined) return { rules: defaultAlertRules, channels: [] }
+      if (stored === undefined) return { rules: defaultAlertRules.map(withLegacyName), channels: [] }
       const { rules, channels, offered } = settings.parse(
         JSON.parse(z.object({ document: z.string() }).parse(stored).document),
       )
       const catchAllChannels = channels
         .map(({ id }) => id)
         .filter((id) => rules.every((rule) => rule.channels.includes(id)))
-      const newDefaults = defaultAlertRules.filter(({ id }) => !offered.includes(id))
+      const newDefaults = defaultAlertRules.filter(({ id }) => !offered.includes(id)).map(withLegacyName)
       return {
         rules: [...rules, ...newDefaults.map((rule) => ({ ...rule, channels: catchAllChannels }))],
         channels,
@@ -137,7 +146,7 @@ export function createAlertStore(database: DatabaseSync): AlertStore {
     updateSettings: (update) =>
       void write(
         'INSERT OR REPLACE INTO alert_settings (id, document) VALUES (1, ?)',
-        JSON.stringify({ ...update(readSettings()), offered: defaultAlertRules.map(({ id }) => id) }),
+        serializeSettings(update(readSettings())),
       ),
     listFiring: (connectionId) =>
       new Map(read(`${OF_CLUSTER} AND ended_at IS NULL`, connectionId).map((each) => [each.key, each])),

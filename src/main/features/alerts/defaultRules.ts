@@ -22,24 +22,24 @@ const aboveThreshold = (
 
 export const defaultAlertRules: AlertRule[] = [
   rule('quorum', 'Quorum lost', onFindings('quorumLost'), 0),
-  rule('away', 'Cluster out of reach', { kind: 'away' }, 2),
+  rule('away', 'Cluster unreachable', { kind: 'away' }, 2),
   rule('node', 'Node down', onFindings('nodeDown', 'managerUnreachable'), 1),
   rule('service', 'Service down', onFindings('serviceDown'), 1),
   rule('crash', 'Service crash looping', onFindings('crashLooping'), 0),
-  rule('replicas', 'Service short of replicas', onFindings('serviceDegraded'), 5),
-  rule('update', 'Update stopped', onFindings('updatePaused'), 0),
+  rule('replicas', 'Service missing replicas', onFindings('serviceDegraded'), 5),
+  rule('update', 'Update paused', onFindings('updatePaused'), 0),
   rule('disk', 'Disk filling', aboveThreshold('disk', 85), 5),
-  rule('memory', 'Short of memory', onFindings('memoryFull', 'memoryNearLimit', 'outOfMemory'), 0),
-  rule('certificate', 'Certificate ends', onFindings('certificateEnds'), 0),
-  rule('clock', 'Clock is wrong', onFindings('clockApart'), 0, false),
-  rule('throttled', 'Slowed down by a CPU limit', onFindings('throttled'), 10, false),
-  rule('cpu', 'CPU busy', aboveThreshold('cpu', 90), 10, false),
-  rule('network', 'Network between nodes broken', onFindings('networkBroken'), 0),
+  rule('memory', 'Low memory', onFindings('memoryFull', 'memoryNearLimit', 'outOfMemory'), 0),
+  rule('certificate', 'Certificate expiring', onFindings('certificateEnds'), 0),
+  rule('clock', 'Clock out of sync', onFindings('clockApart'), 0, false),
+  rule('throttled', 'CPU throttled', onFindings('throttled'), 10, false),
+  rule('cpu', 'High node CPU usage', aboveThreshold('cpu', 90), 10, false),
+  rule('network', 'Network failure between nodes', onFindings('networkBroken'), 0),
   rule('deploy', 'Deploy failed', { kind: 'failed', what: 'deploy' }, 0),
   rule('operation', 'Operation failed', { kind: 'failed', what: 'operation' }, 0, false),
   rule('automation', 'Automation failed', { kind: 'failed', what: 'automation' }, 0),
-  rule('serviceMemory', 'Service short of memory', aboveThreshold('memory', 90, 'service'), 10, false),
-  rule('serviceCpu', 'Service busy', aboveThreshold('cpu', 90, 'service'), 10, false),
+  rule('serviceMemory', 'High service memory usage', aboveThreshold('memory', 90, 'service'), 10, false),
+  rule('serviceCpu', 'High service CPU usage', aboveThreshold('cpu', 90, 'service'), 10, false),
   rule('shareHung', 'Share not responding', onFindings('shareHung'), 1),
   rule('shareFull', 'Share filling up', onFindings('shareFull'), 1),
   rule('host', 'Always-on host unreachable', { kind: 'self', what: 'host' }, 2),
@@ -49,3 +49,24 @@ export const defaultAlertRules: AlertRule[] = [
 
 /** The default value of `offered`, for settings that were saved before that field existed. */
 export const FIRST_RELEASE_RULE_IDS = defaultAlertRules.slice(0, 13).map(({ id }) => id)
+
+/** The default names in earlier releases, by rule id. */
+const LEGACY_NAMES = new Map([
+  ['away', 'Cluster out of reach'],
+  ['replicas', 'Service short of replicas'],
+  ['update', 'Update stopped'],
+  ['memory', 'Short of memory'],
+  ['certificate', 'Certificate ends'],
+  ['clock', 'Clock is wrong'],
+  ['throttled', 'Slowed down by a CPU limit'],
+  ['cpu', 'CPU busy'],
+  ['network', 'Network between nodes broken'],
+  ['serviceMemory', 'Service short of memory'],
+  ['serviceCpu', 'Service busy'],
+])
+
+/** Gives a rule its name from earlier releases, unless the user has renamed it. */
+export function withLegacyName<Rule extends Pick<AlertRule, 'id' | 'name'>>(current: Rule): Rule {
+  const hasDefaultName = defaultAlertRules.some(({ id, name }) => id === current.id && name === current.name)
+  return hasDefaultName ? { ...current, name: LEGACY_NAMES.get(current.id) ?? current.name } : current
+}

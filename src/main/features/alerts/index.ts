@@ -18,7 +18,7 @@ export { splitCredentials } from './deliverMessage.ts'
 export { RULE_USER, type Failure } from './failures.ts'
 export { MAX_METRICS_AGE_MS, getTaskUsagePercent, type SelfCheck, type SelfChecks } from './evaluateRules.ts'
 export { getCapacity } from './previewRule.ts'
-export { defaultAlertRules } from './defaultRules.ts'
+export { defaultAlertRules, withLegacyName } from './defaultRules.ts'
 export type { UnhealthySince } from './unhealthySince.ts'
 
 interface AlertsFeatureDeps {

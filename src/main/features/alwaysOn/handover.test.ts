@@ -88,6 +88,17 @@ const NOTHING = { rules: {}, followsLabels: false, hasHeartbeat: false }
 const NOT_MOVED = [EVERYTHING, NOTHING]
 const MOVED = [NOTHING, EVERYTHING]
 
+it('treats an alert rule with an earlier default name as unedited', async () => {
+  const { desktop, host } = await setUp()
+  const rule = (await desktop.client.alerts.rules()).rules.find(({ id }) => id === 'away')!
+  await host.client.alerts.saveRule({ ...rule, name: 'Cluster out of reach', channels: [] })
+  expect(await desktop.client.alwaysOn.plan()).toMatchObject([{ alertRules: ['Custom'], keptAlertRules: [] }])
+  await desktop.client.alerts.saveRule({ ...rule, minutes: 20 })
+  expect(await desktop.client.alwaysOn.plan()).toMatchObject([
+    { alertRules: ['Cluster unreachable', 'Custom'], keptAlertRules: [] },
+  ])
+})
+
 describe('alert channels', () => {
   it('arrive with their secrets and alert rules, once, and stay here too', async () => {
     const { desktop, host, move, state } = await setUp()

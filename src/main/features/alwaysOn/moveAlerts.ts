@@ -6,7 +6,7 @@ import { stableStringify } from '../../../shared/util/json.ts'
 import type { AlertChannel, AlertRule } from '../../../shared/model/alert.ts'
 import type { AlwaysOnMove } from '../../../shared/model/alwaysOn.ts'
 import type { AutomationState } from '../../../shared/model/automation.ts'
-import { defaultAlertRules } from '../alerts/index.ts'
+import { defaultAlertRules, withLegacyName } from '../alerts/index.ts'
 import type { Core } from '../../core/core.ts'
 import { owners } from '../../core/store/secrets.ts'
 import type { RemoteHost } from './remoteHost.ts'
@@ -32,8 +32,9 @@ export interface AlertPlan {
 
 export const digestUrl = (url: string): string => createHash('sha256').update(url).digest('hex')
 
-const hasSameSettings = (one: AlertRule, other: AlertRule | undefined): boolean =>
-  stableStringify({ ...one, channels: [] }) === stableStringify({ ...other, channels: [] })
+const hasSameSettings = (one: AlertRule, other: AlertRule): boolean =>
+  stableStringify({ ...withLegacyName(one), channels: [] }) ===
+  stableStringify({ ...withLegacyName(other), channels: [] })
 
 export async function planAlerts(
   rulesToMove: readonly AutomationState[],

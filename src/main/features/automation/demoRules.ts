@@ -45,7 +45,7 @@ const SAMPLES: readonly Sample[] = [
     action: { kind: 'service.restart', service: 'jobs_nightly-backup' },
   },
   // This rule is disabled, because it would remove the unused images that the demo shows.
-  { name: 'Free space on full nodes', action: { kind: 'image.prune', nodes: ['*'] }, on: false },
+  { name: 'Clean up nodes low on disk space', action: { kind: 'image.prune', nodes: ['*'] }, on: false },
 ]
 
 /** Sample ids are constant, so that samples left behind by a crash are replaced instead of duplicated. */

@@ -11,6 +11,7 @@ import {
 import type { Caller } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { AutomationDraft, AutomationRule } from '../../../shared/model/automation.ts'
+import { withLegacyName } from '../alerts/index.ts'
 import { skipPastAlerts } from './alertTrigger.ts'
 import type { StoredRule } from './ruleStore.ts'
 import type { AutomationDeps } from './deps.ts'
@@ -86,7 +87,9 @@ export class Rules {
     if (when.kind !== 'alert') return when
     const all = this.#deps.alertRules()
     if (all.some(({ id }) => id === when.rule)) return when
-    const [match, other] = all.filter(({ name }) => name.toLowerCase() === when.rule.trim().toLowerCase())
+    const hasName = ({ name }: { name: string }) => name.toLowerCase() === when.rule.trim().toLowerCase()
+    // Scripts may still use a default name from an earlier release.
+    const [match, other] = (all.some(hasName) ? all : all.map(withLegacyName)).filter(hasName)
     if (match !== undefined && other === undefined) return { ...when, rule: match.id }
     const ids = all.map(({ id }) => id)
     const message =

@@ -61,6 +61,14 @@ describe('validation', () => {
     })
   })
 
+  it.each(['Low memory', 'Short of memory'])(
+    'accepts the current or earlier default name "%s"',
+    async (alert) => {
+      const rule = await add({ schedule: undefined, alert })
+      expect(await request('GET', rule)).toMatchObject(withData({ when: { kind: 'alert', rule: 'memory' } }))
+    },
+  )
+
   it('rejects a service that does not exist, except in a transferred rule', async () => {
     const rule = { name: 'x', actions: [...restart('shop_web'), ...restart('nosuch')] }
     expect(await request('POST', '', { ...rule, schedule: 'hourly' })).toMatchObject(

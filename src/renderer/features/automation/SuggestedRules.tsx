@@ -86,7 +86,7 @@ export function SuggestedRules() {
         suggestion(<IconTrash size={15} stroke={1.6} aria-hidden />, 'Free space…', 'when a disk fills', () =>
           openRuleEditor(
             {
-              name: 'Free space on full nodes',
+              name: 'Clean up nodes low on disk space',
               when: { kind: 'alert', rule: 'disk' },
               actions: [freeSpaceOnAllNodes()],
             },

@@ -1,0 +1,23 @@
+import { expect, it } from 'vitest'
+import { openMemoryDatabase } from '../../core/store/database.ts'
+import { createAlertStore, type AlertStore } from './alertStore.ts'
+
+const ADD_CONNECTION = "INSERT INTO connections VALUES ('c1', 'prod', 0, '{}', '', 0)"
+const ruleNames = (store: AlertStore) => store.settings().rules.map(({ name }) => name)
+
+it('gives a new installation the current default names, also after a restart', () => {
+  const database = openMemoryDatabase()
+  createAlertStore(database)
+  database.exec(ADD_CONNECTION)
+  expect(ruleNames(createAlertStore(database))).toContain('Cluster unreachable')
+})
+
+it('keeps the names of an upgraded installation, whether or not its rules were saved', () => {
+  const database = openMemoryDatabase()
+  database.exec(ADD_CONNECTION)
+  const store = createAlertStore(database)
+  expect(ruleNames(store)).toContain('Cluster out of reach')
+  store.updateSettings((settings) => settings)
+  database.exec('DELETE FROM connections')
+  expect(ruleNames(createAlertStore(database))).toContain('Cluster out of reach')
+})
