@@ -48,7 +48,7 @@ export async function openCore(
         host,
         port,
       ),
-    // Loaded on demand.
+    // The demo code is imported only when a demo is started.
     startDemo:
       deps.startDemo ??
       (async (size) => {

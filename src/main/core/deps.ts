@@ -5,7 +5,7 @@ export interface SecretStore {
   readonly persistent: boolean
   /** Explains to the user why secrets are not saved. Null if they are. */
   readonly reason: string | null
-  /** Where the encryption key is stored (default: `keychain`). Secrets encrypted by the other method are kept. */
+  /** Where the encryption key is stored (default: `keychain`). Changing this does not delete existing secrets. */
   readonly sealer?: 'keychain' | 'keyFile'
   seal(secret: string): Promise<Uint8Array>
   open(sealed: Uint8Array): Promise<string>

@@ -7,10 +7,10 @@ import type { Lease } from './store/lease.ts'
 export interface Feature {
   readonly handlers?: Partial<Handlers>
   readonly actions?: Partial<ActionTable>
-  /** The common action tools that this feature supplies. */
+  /** The helpers that this feature makes available to all actions. */
   readonly tools?: (connection: ActionTools['connection'], caller: Caller) => Partial<ActionTools>
   /**
-   * Starts the background jobs, which must check the lease themselves.
+   * Starts the background jobs. Each job must check `lease`, which only one process per data folder holds.
    * @returns a function that stops them
    */
   readonly background?: (lease: Lease) => () => void
@@ -18,7 +18,7 @@ export interface Feature {
   readonly close?: () => void | Promise<unknown>
 }
 
-/** Combines one property of all features, so that a missing handler, action or tool is a compile error. */
+/** Intersects the `Key` property of all features, so that a missing handler, action or tool is a compile error. */
 type Merged<Features, Key extends keyof Feature> = Features extends readonly [infer First, ...infer Rest]
   ? (First extends Record<Key, infer Value> ? Result<Value> : unknown) & Merged<Rest, Key>
   : unknown

@@ -249,7 +249,7 @@ describe('referenced files', () => {
     expect(kept.file?.secrets['key']).toEqual({ file: './key.txt' })
     const again = loadStack(source({ ...files, 'key.txt': 'hush' }, { kept: ['key.txt'] }))
     expect(Buffer.from(again.file?.secrets['key']?.data ?? []).toString()).toBe('hush')
-    // A deployed secret can be reused without its file, but a config cannot.
+    // A secret that is already deployed does not need its file, but a config always does.
     const config = { 'stack.yml': `${web('')}configs:\n  key: {file: ./key.txt}\n` }
     expect(codes(source(config, { kept: ['key.txt'] }))).toEqual(['error compose.fileMissing'])
   })

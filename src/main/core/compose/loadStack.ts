@@ -26,7 +26,7 @@ export interface LoadResult {
 
 /**
  * Parses, interpolates, validates and merges the files as `docker stack deploy` does. Invalid content is reported
- * as problems and never throws. If PWD is set, it is the base for relative bind mounts, as HOME is for ~.
+ * as problems instead of thrown. Relative bind mounts are resolved against PWD if it is set, and `~` against HOME.
  */
 export function loadStack(source: StackSource): LoadResult {
   const loaded = loadFiles(source)
@@ -125,7 +125,7 @@ function nearestSpanTo(trees: readonly MapTree[], path: Path): Span | null {
   return spanAt(trees, path.slice(0, known + 1))
 }
 
-/** Uses the last file that contains `path`. */
+/** Returns the position of `path` in the last file that contains it. */
 function spanAt(trees: readonly MapTree[], path: Path): Span | null {
   for (const tree of trees.toReversed()) {
     let current: Tree | undefined = tree

@@ -23,7 +23,7 @@ const golden = z
 const section = (name: 'services' | 'networks' | 'volumes') =>
   z.record(z.string(), record).parse(golden[name])
 
-/** Matches the CLI's output: no zero port fields, sizes and durations as strings, and no env_file. */
+/** Formats a service like the CLI: omits env_file and port fields that are 0; prints sizes and durations as strings. */
 function asPrinted(service: ComposeService): Record<string, unknown> {
   const { name: _name, ignored: _ignored, ...rest } = service
   const ports = service.ports?.map((port) =>

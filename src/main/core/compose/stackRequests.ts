@@ -69,7 +69,7 @@ function convert(
     apiVersion,
     report: (at, message, hint) => {
       const path = formatKeyPath(at)
-      // A credential spec's config is resolved twice, so skip duplicates.
+      // The config of a `credential_spec` is resolved twice, so the same problem can be reported twice.
       if (!problems.some((each) => each.path === path)) problems.push({ path, at, message, hint })
     },
   }

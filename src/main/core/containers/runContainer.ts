@@ -21,7 +21,7 @@ interface Job {
 
 const POLL_INTERVAL_MS = 500
 const REMOVE_TIMEOUT_MS = 20_000
-/** Deliberately long: copying a large volume can take days and reports no progress. A timeout discards the copy. */
+/** Deliberately long: copying a large volume can take days, and a timeout would discard the copied data. */
 const RUN_TIMEOUT_MS = 7 * 24 * 60 * 60_000
 const inspectSchema = z.object({
   State: z.object({ Status: text, ExitCode: z.number().nullish(), Error: text }),
@@ -79,7 +79,7 @@ export async function* runContainer(
     try {
       await removeContainer(await host.engine(cleanupSignal), id, cleanupSignal)
     } catch {
-      // Ignore a failed cleanup. If the container later blocks a volume's removal, Docker's error names it.
+      // Ignore a failed cleanup. If the leftover container later blocks a volume's removal, Docker reports its ID.
     }
   }
 }

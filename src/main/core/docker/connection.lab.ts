@@ -320,7 +320,7 @@ describe.skipIf(!hasLab)('connections to the lab', () => {
     const broken = new Promise((resolve) => events.once('error', resolve))
     labScript('cut', 'node3')
     try {
-      // Check the configured intervals, because elapsed time depends on the load of the test host.
+      // Assert on the configured intervals instead of the elapsed time, which depends on the load of the test host.
       expect(defaultHeartbeatTiming.intervalMs + defaultHeartbeatTiming.silenceMs).toBeLessThan(9000)
       await eventually(() => expect(link.state.state).toBe('reconnecting'))
       await broken

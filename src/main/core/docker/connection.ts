@@ -28,7 +28,7 @@ export class EngineConnection {
   #link: EngineLink | null = null
   #stopHeartbeat: () => void = () => {}
   #attempt: AbortController | null = null
-  /** Set to null when the server prompts the user, so that the attempt is not restarted and prompts only once. */
+  /** Set to null when the server prompts the user, because restarting the attempt would repeat the prompt. */
   #attemptStartedAt: number | null = null
   readonly #stopWatchingResume: (() => void) | undefined
   #attempts = 0
@@ -91,8 +91,8 @@ export class EngineConnection {
   }
 
   /**
-   * Connects if idle or failed, and waits up to 10 s for the engine. If the connection was just lost, waits up
-   * to 5 s for it to recover. After that, rejects immediately so that callers do not hang.
+   * Connects if idle or failed, and waits up to 10 s for the engine. A lost connection gets 5 s to recover. If it
+   * has been down for longer, the call rejects immediately so that callers do not hang.
    * @throws AppError the connection error, link.lost, timeout, connection.notConnected or cancelled
    */
   ready(signal: AbortSignal): Promise<Engine> {

@@ -20,7 +20,7 @@ function needsNetwork(endpoint: Endpoint): boolean {
   return !LOOPBACK.test(bareHost(firstHop.host))
 }
 
-/** Marks a network error as caused by being offline (see `isOffline`). Call only while offline. */
+/** Marks a network error as caused by being offline (see `isOffline`). Call only if this computer is offline. */
 export function attributeToOffline(error: AppError, endpoint: Endpoint): AppError {
   // A host that refuses a connection is reachable.
   const isNetworkError = NETWORK_ERRORS.has(error.code) && error.details?.['reason'] !== 'refused'

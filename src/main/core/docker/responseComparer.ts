@@ -26,7 +26,7 @@ export class ResponseComparer {
     return this.#markChanged(chunk)
   }
 
-  /** Returns the unparsed bytes if the response matched the previous one but ended earlier. */
+  /** Returns the bytes that still need parsing if this response is a shorter prefix of the previous response. */
   end(): readonly Buffer[] {
     return this.#chunks !== null || this.isSame ? [] : this.#markChanged()
   }

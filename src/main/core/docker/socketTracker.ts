@@ -1,4 +1,4 @@
-// Tracks open sockets in order to count received bytes and destroy them all at once.
+// Tracks open sockets, to count the bytes they receive and to destroy all sockets at once.
 import type net from 'node:net'
 
 export interface SocketTracker {

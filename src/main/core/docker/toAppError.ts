@@ -17,7 +17,7 @@ const modemErrorSchema = z.object({
 
 /**
  * @param about the operation or object that starts the message, for example `Scaling web` or `Service web`
- * @returns an AppError unchanged. Docker API errors keep Docker's message.
+ * @returns the same error if it is already an AppError. A converted Docker API error keeps Docker's message.
  */
 export function toAppError(error: unknown, about: string): AppError {
   if (error instanceof AppError) return error

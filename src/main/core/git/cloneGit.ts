@@ -153,7 +153,7 @@ export async function getLatestCommit(
   const url = validateGitAddress(inputUrl)
   validateRef(ref)
   await rejectPlainFolder(url)
-  // The same order as `git clone --branch`. The `^{}` suffix resolves an annotated tag to its commit.
+  // Look up refs in the same order as `git clone --branch`. `^{}` resolves an annotated tag to its commit.
   const names =
     ref === '' || isPullRequestRef(ref)
       ? [ref || 'HEAD']
@@ -323,7 +323,10 @@ export interface Branches {
   readonly commits: ReadonlyMap<string, string>
 }
 
-/** @param only a single branch to query, since very long lists are truncated. Errors: see `getLatestCommit`. */
+/**
+ * Errors: see `getLatestCommit`.
+ * @param only queries just this branch, which could be missing from a long, truncated list
+ */
 export async function listBranches(
   inputUrl: string,
   deps: GitDeps,
@@ -391,7 +394,7 @@ interface RunOptions {
   readonly fullOutput?: true
 }
 
-/** Passes credentials through environment variables to hide them from other users. Scoped to this server. */
+/** Passes the credentials for this Git server in environment variables, which other users cannot read. */
 function getCredentialEnv(url: string, { env, gitLogin }: GitDeps): Record<string, string> {
   const server = gitServerOf(url)
   const login = server === null ? null : (gitLogin?.(server) ?? null)

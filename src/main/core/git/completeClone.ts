@@ -11,7 +11,7 @@ import { readGitIndex, type GitIndex } from './gitIndex.ts'
 /**
  * @param root the real path of the clone
  * @param url the URL it was cloned from
- * @returns the indexes of the submodules
+ * @returns the Git index of each submodule
  * Errors: `git.*`, naming the submodule or file that could not be fetched.
  */
 export async function completeClone(root: string, url: string, git: Git): Promise<GitIndex[]> {

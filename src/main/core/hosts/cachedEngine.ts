@@ -37,7 +37,7 @@ export class CachedEngine {
     if (current) await this.#drain(current)
   }
 
-  /** See EngineLink.setSilent. Pending reads fail, terminals are notified and other requests keep waiting. */
+  /** Marks the host as unresponsive: reads fail, terminals are notified, other requests wait (EngineLink.setSilent). */
   setSilent(isSilent: boolean): void {
     for (const link of this.#links()) link.setSilent(isSilent)
   }

@@ -39,8 +39,8 @@ export interface ShellOptions {
  *
  * If the signal aborts or the connection drops, the script and all its child processes receive SIGTERM. Use
  * `trap` to clean up and `setsid` for processes that must survive. A script with streamed input is an exception:
- * it may run until its next write, and it sees a dropped connection as the end of input, so it should verify the
- * length or a checksum.
+ * it may run until its next write. To such a script, a dropped connection looks like the end of its input, so the
+ * script should verify the input's length or checksum.
  */
 export interface Shell {
   /**

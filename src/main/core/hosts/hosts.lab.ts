@@ -49,7 +49,7 @@ describe.skipIf(!hasLab)('a lab host', () => {
       )
     const before = await connections()
     expect((await machine.engine(neverAborted)).apiVersion).toBe(apiVersion())
-    // The count drops if a connection from an earlier test was still closing.
+    // The count can be lower than before if a connection from an earlier test was still closing.
     expect(await connections()).toBeLessThanOrEqual(before)
   })
   it('refuses to run as root without sudo, and explains why', async () => {

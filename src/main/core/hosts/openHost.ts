@@ -7,7 +7,7 @@ import { RejectedPasswords } from './sudoPassword.ts'
 
 /**
  * Returns a factory for hosts, which connect lazily. A login that requires a prompt, such as a one-time code,
- * reuses an already authenticated session. Without one it fails with `ssh.secretNeeded`.
+ * reuses an already authenticated session, or fails with `ssh.secretNeeded` if there is no such session.
  */
 export function openHost(deps: TransportDeps): OpenHost {
   const rejectedPasswords = new RejectedPasswords()

@@ -9,7 +9,7 @@ export function createNotStartedError(
   stdout: ScriptOutput,
   stderr: ScriptOutput,
 ): AppError {
-  // Use only the last paragraph, because sudo may print its lecture before the first prompt.
+  // Use only the last paragraph, because sudo may print a first-use warning before it prompts.
   const errorOutput = (stderr.preamble().trim().split('\n\n').at(-1) ?? '').slice(-500)
   if (stdout.reachedShell() && asRoot) {
     const sudo = classifySudoError(errorOutput)

@@ -67,7 +67,7 @@ export function parseAddresses(lines: ScriptLines): Address[] {
     }))
 }
 
-/** `2: eth0    inet 10.0.0.5/24 brd 10.0.0.255 scope global dynamic eth0\ …`; busybox writes flags as a number. */
+/** Parses lines like `2: eth0    inet 10.0.0.5/24 brd 10.0.0.255 scope global …`. BusyBox prints flags as a number. */
 function parseIpOutput(lines: readonly string[]): InterfaceAddress[] {
   return lines.flatMap((line): InterfaceAddress[] => {
     const match = /^\d+:\s+([^\s@]+)\S*\s+inet6?\s+([0-9a-fA-F.:]+)\S*\s(.*)$/.exec(line)

@@ -53,8 +53,8 @@ const sudoWithPassword = [
  * password is still unread if sudo did not prompt.
  *
  * In `alone` mode (no input) and `text` mode (input read like the script), stdin then stays open for a watchdog.
- * When stdin closes because the connection dropped or the caller aborted, the process group receives SIGTERM;
- * sshd would let the script keep running. In `stream` mode, the rest of stdin belongs to the script.
+ * When stdin closes because the connection dropped or the caller aborted, the watchdog sends SIGTERM to the process
+ * group, because sshd would let the script keep running. In `stream` mode, the script reads the rest of stdin.
  *
  * A shell defers signals while it spawns a child (vfork in dash) and then exits without stopping that child. A
  * SIGHUP 3 s later catches such orphans, so a script that needs longer to clean up must ignore SIGHUP.

@@ -46,7 +46,7 @@ export async function startSshCommand(
       reject(new AppError('link.lost', `The connection to ${name} was lost while a command was running.`))
     }
     silence.addEventListener('abort', onLost, { once: true })
-    // 'close' repeats the exit code. A command that fails immediately emits 'exit' before we can listen.
+    // Also read the exit code from 'close': a command that fails immediately emits 'exit' before a listener is added.
     channel.on('close', (code?: number | null) => {
       silence.removeEventListener('abort', onLost)
       hasExited = true
@@ -62,7 +62,7 @@ export async function startSshCommand(
     status,
     ended,
     kill: () => {
-      // Commands with a watchdog stop when stdin closes. OpenSSH 7.9+ forwards signals while stdin is open.
+      // Only a command without a watchdog needs a signal. OpenSSH 7.9+ forwards signals while stdin is open.
       if (!hasExited && !command.hasWatchdog) channel.signal('TERM')
       channel.close()
       // Unread data would keep the channel and its session open. An abandoned reader leaves a 'readable'

@@ -53,7 +53,7 @@ export class RejectedPasswords {
   }
 }
 
-/** Verifies the password with a single script before other scripts may use it. */
+/** Verifies the sudo password once before scripts use it, so that concurrent failures cannot lock the account. */
 export class SudoPassword {
   readonly #password: string | null
   readonly #login: string

@@ -52,8 +52,8 @@ export const isNewerVersion = (tag: string, than: string): boolean =>
   findNewerVersions(than, [tag], '').length > 0
 
 /**
- * The tags to offer, best first: the newest within the same major version, or else the newest of each later major version.
- * Empty if `tag` is not a version.
+ * Returns the tags to offer as upgrades, best first: the newest tag with the same major version or, if there is none,
+ * the newest tag of each later major version. Empty if `tag` is not a version.
  */
 export function newestVersions(
   tag: string,

@@ -16,7 +16,7 @@ export interface ResolvedImage {
   readonly warning: string | null
   /** True if the registry rejected the saved credentials. Passing them to a service would break its pulls. */
   readonly isLoginRefused?: boolean
-  /** A message, set if the image is missing or private. Only nodes that already have the image can run it. */
+  /** An error message if the image is missing or private. In that case, only nodes that already have it can run it. */
   readonly missing?: string
   /** Set if the lookup failed, in which case automated updates must stop. `reason` is a sentence fragment. */
   readonly failure?: { readonly kind: 'unreachable' | 'refused' | 'missing'; readonly reason: string }
@@ -101,7 +101,7 @@ async function lookUp(
     ),
   )
   const platforms = (response.Platforms ?? []).map((each) => ({
-    // Registries report `arm` but nodes report `armv7l`, so no node would match (swarmkit issue 2294).
+    // Omit `arm`: nodes report it as `armv7l`, so no node would match (swarmkit issue 2294).
     Architecture: each.architecture?.toLowerCase() === 'arm' ? '' : (each.architecture ?? ''),
     OS: each.os ?? '',
   }))

@@ -1,4 +1,4 @@
-// The status that a host shows in its tray icon, badge and quit confirmation.
+// The status that the app shows in its tray icon, badge and quit confirmation.
 import { isDeepStrictEqual } from 'node:util'
 import type { Log } from '../deps.ts'
 import type { RunningWork, WorkTracker } from './runningWork.ts'

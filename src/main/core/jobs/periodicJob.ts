@@ -2,7 +2,7 @@ import type { Log } from '../deps.ts'
 
 export interface PeriodicJob {
   readonly intervalMs: number
-  /** For work that only one process on a data folder may do. Runs are skipped while this returns false. */
+  /** Runs are skipped while this returns false. Set it if only one of the processes sharing a data folder may run the job. */
   readonly holdsLease?: () => boolean
   readonly log: Log
   /** Logged when a run fails. The job continues. */

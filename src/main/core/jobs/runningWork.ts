@@ -1,4 +1,4 @@
-// Tracks work that quitting would interrupt. Work that must clean up when canceled registers here, and shutdown waits for it.
+// Tracks work that quitting would interrupt, so that shutdown can cancel the work and wait for its cleanup.
 import { AppError } from '../../../shared/errors.ts'
 import { watchChanges } from './watchChanges.ts'
 

@@ -38,7 +38,7 @@ export function guardHandlers<C extends Contract>(
     domain,
     Object.fromEntries(Object.keys(methods).map((verb) => [verb, guard(`${domain}.${verb}`)])),
   ])
-  // The object was built from the contract's own keys, which TypeScript cannot follow.
+  // The object has exactly the contract's keys, but TypeScript cannot infer that.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   return Object.fromEntries(domains) as Handlers<C>
 }

@@ -39,7 +39,7 @@ export async function waitUntil<T>(options: WaitOptions<T>): Promise<T> {
   }
 }
 
-/** Waits until `work` succeeds. Throws its last error if that is not retryable, or if the time or the attempts run out. */
+/** Retries `work` until it succeeds. Rethrows an error that is not retryable, or the last error once a limit is reached. */
 export async function retry<T>(
   work: () => Promise<T>,
   { isRetryable, ...schedule }: Schedule & { readonly isRetryable: (error: unknown) => boolean },

@@ -1,4 +1,4 @@
-// Detects by polling that the computer woke up or came back online. The browser host gets no OS wake events.
+// Detects by polling that the computer woke up or came back online. In browser mode, Swarmdeck gets no OS wake events.
 import type { Log } from '../deps.ts'
 import { startPeriodicJob } from './periodicJob.ts'
 
@@ -31,7 +31,7 @@ export class WakeDetector {
     return () => this.#listeners.delete(listener)
   }
 
-  /** Checks for a wake now. Call before comparing wall-clock times, because the poll may not have run yet. */
+  /** Checks now whether the computer has slept. Call before comparing wall-clock times, because polling lags behind. */
   check(): void {
     const now = Date.now()
     const isOnline = this.#isOnline()

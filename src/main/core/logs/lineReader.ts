@@ -30,7 +30,7 @@ export class LineReader {
   readonly #unfinished = new Map<string, PartialLine>()
   /** A cache, keyed by the raw details string. */
   readonly #writers = new Map<string, LineOrigin>()
-  /** The number of pieces read so far. Docker's `tail` counts pieces, not lines. */
+  /** The number of line fragments read so far. Docker splits long lines, and `tail` counts each fragment. */
   pieces = 0
 
   constructor(writer: LineOrigin | null = null) {
@@ -58,7 +58,7 @@ export class LineReader {
     // Bytes beyond the limit are counted but not stored.
     if (line.bytes <= MAX_LINE_BYTES) line.pieces.push(parsed.text)
     line.bytes += parsed.text.length
-    // Only a full-size piece starts a split line. A shorter piece is a last line without a line break.
+    // Docker splits lines at PIECE_BYTES, so a shorter piece without a line break is a complete, final line.
     if (!ended && (continues || parsed.text.length >= PIECE_BYTES)) this.#unfinished.set(key, line)
     else {
       this.#unfinished.delete(key)

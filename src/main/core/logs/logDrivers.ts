@@ -41,8 +41,8 @@ export const driverOfTask = (raw: unknown): LogDriver | null =>
   taskRecord.safeParse(raw).data?.Spec.LogDriver ?? null
 
 /**
- * Returns the swarm's default driver, or else that of the connected engine. Returns null if the tasks run on other nodes,
- * because a manager does not know their defaults. GET /swarm, GET /info.
+ * Returns the swarm's default log driver (GET /swarm), falling back to the connected engine's default (GET /info). The
+ * fallback is null if the tasks run on other nodes, because a manager does not know their defaults.
  */
 export async function getDefaultDriver(
   engine: Engine,
@@ -93,7 +93,7 @@ export function findLogDriverProblem(
     const remaining = Object.entries(options).filter(([key]) => key !== 'cache-disabled')
     const flags = remaining.flatMap(([key, value]) => [
       '--log-opt',
-      // Secrets are masked. The user must fill them in.
+      // Mask secrets in the suggested command. The user must fill them in before running it.
       `${key}=${/token|password|secret|key/i.test(key) ? '…' : value}`,
     ])
     return {

@@ -27,8 +27,8 @@ const SILENCE_THRESHOLD_MS = 30_000
 /** Node clocks differ, so a reopened stream starts this much earlier and duplicates are dropped. */
 const CLOCK_SKEW_MS = 5_000
 /**
- * Docker finds the last n lines quickly, but scans the whole file to find a timestamp. After a short gap, this tail limit
- * saves it from reading gigabytes.
+ * Docker finds the last n lines quickly, but scans the whole file to find a timestamp. A stream that reopens after a
+ * short gap therefore also sets this `tail`, so that Docker does not read gigabytes.
  */
 const RECENT_TAIL_LINES = 20_000
 /** A task is assumed to write at most RECENT_TAIL_LINES in this time. */
@@ -54,7 +54,7 @@ interface FollowedStream extends Pick<LogRequest, 'kind' | 'id' | 'writer'> {
 
 export class LogFollower {
   readonly #getEngine: EngineProvider
-  /** Set if the target is a node whose containers are followed directly on its engine. */
+  /** Set when viewing one node's logs, if they are streamed directly from that node instead of through a manager. */
   readonly #getNodeEngine: EngineProvider | null
   readonly #target: LogTarget
   readonly #seen: SeenLines
@@ -316,7 +316,7 @@ export class LogFollower {
     if (tasks.length > 0) this.#emit({ tasks })
   }
 
-  /** Reads the remaining lines of each stopped task. If that task is the target, following ends. */
+  /** Reads the remaining lines of each stopped task. When following a single task, this also ends the log stream. */
   async #drainStoppedTasks(engine: Engine, context: LogContext, signal: AbortSignal): Promise<void> {
     for (const task of context.tasks) {
       if (!hasEnded(task.phase) || this.#finished.has(task.id) || !isReachable(context, task)) continue

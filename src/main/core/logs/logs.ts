@@ -16,12 +16,13 @@ const TARGET_NODE_TIMEOUT_MS = 8_000
 const NODE_TIMEOUT_MS = 2_000
 /** Larger batches would block the UI. */
 const BATCH_LINES = 500
-/** Longer tails are read directly from each node. For short tails, the manager is just as fast. */
+/** Requests for more lines than this go directly to each node. For fewer lines, the manager is just as fast. */
 const DIRECT_READ_THRESHOLD_LINES = 5_000
 
 /**
  * Yields lines, notes about gaps, and `live` once the history is complete. A slow consumer applies backpressure, so no
- * lines are dropped. Ends without `follow`, or when the target task finishes. GET /services/ID/logs, /tasks/ID/logs.
+ * lines are dropped. Ends after the history if `follow` is false, and otherwise when the target task finishes.
+ * Uses GET /services/ID/logs and /tasks/ID/logs.
  * @param getEngine called again after a lost connection, so that following survives reconnects
  * @param getNodeEngine used for node logs and long tails. If it fails, the logs are read through the manager.
  * @throws AppError `engine.notFound`; `link.lost` while reading the history

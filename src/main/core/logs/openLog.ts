@@ -22,7 +22,7 @@ export interface LogRequest {
 }
 
 /**
- * The generator yields batches of lines and returns the number of pieces read. A slow consumer applies backpressure.
+ * Yields batches of lines and returns the count that `tail` uses (`LineReader.pieces`). Applies backpressure.
  * @throws AppError `engine.notFound`, `link.lost`, and others. Reading can also throw `timeout` if the stream is idle, or
  * `engine.failed` with Docker's message.
  */

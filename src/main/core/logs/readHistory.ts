@@ -27,11 +27,11 @@ const IDLE_TIMEOUT_MS = 10_000
 const LONG_IDLE_TIMEOUT_MS = 60_000
 const RECONNECT_TIMEOUT_MS = 15_000
 const MAX_CLOCK_SKEW_MS = 300_000
-/** Docker's `tail` counts each piece of a long line. Requesting this many extra keeps the first line complete. */
+/** Added to `tail` so that the first line is complete. Docker splits long lines and counts each piece as a line. */
 const EXTRA_TAIL_PIECES = MAX_LINE_BYTES / PIECE_BYTES
 
 /**
- * Records every line in `seen`. A failure of one task becomes a note.
+ * Records every line in `seen`. If a task's logs cannot be read, yields a note instead of throwing.
  * @throws AppError `link.lost`, `cancelled`
  */
 export async function* readHistory(
@@ -92,7 +92,7 @@ async function* readAndSort(
   const waiting = [...tasks]
   const worker = async (): Promise<void> => {
     for (let task = waiting.shift(); task !== undefined; task = waiting.shift()) {
-      // Even with tail 0, the last existing line is needed to recognize new lines.
+      // Read at least one line even if `tail` is 0, because the last existing line marks where new lines begin.
       const tail = Math.max(1, request.tail)
       const { lines, hasOlder } = await readTail(engine, task, context, { ...request, tail }, notes, signal)
       isTruncated ||= hasOlder

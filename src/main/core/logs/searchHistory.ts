@@ -13,7 +13,7 @@ import { describeReadFailure } from './readHistory.ts'
 import { findTarget, isReachable, nodeName, readLogContext } from './logContext.ts'
 import { parseSince } from './parseSince.ts'
 
-/** The limit across all nodes. */
+/** The maximum number of matches for all nodes combined. */
 const MAX_MATCHES = 10_000
 const MAX_CONCURRENT_NODES = 6
 const IDLE_TIMEOUT_MS = 60_000

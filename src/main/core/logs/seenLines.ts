@@ -1,5 +1,5 @@
 // Deduplicates lines that a reopened log stream repeats. Docker preserves order within one task and stream, so it is
-// enough to track the newest timestamp and the number of lines that have it.
+// enough to track the newest timestamp and the number of lines with that timestamp.
 import { toSortKey, type Line } from './lineReader.ts'
 
 interface Newest {

@@ -47,7 +47,7 @@ const FAILOVER_TIMEOUT_MS = 25_000
 const MEMBERSHIP_CHECK_TIMEOUT_MS = 1_500
 const MAX_CONCURRENT_NODES = 12
 const BACKGROUND_TEST_TIMEOUT_MS = 60_000
-/** A booting server drops every login, so an inconclusive failure is retried after this delay. */
+/** A booting server drops SSH logins without rejecting the credentials. Such logins are retried after this delay. */
 const INCONCLUSIVE_AUTH_RETRY_MS = 60_000
 
 type Failed = Extract<NodeLinkState, { state: 'failed' }>
@@ -279,7 +279,7 @@ export class ClusterNodeLinks {
       return (
         state === undefined ||
         state.state === 'untested' ||
-        // Retry logins that needed a prompt: the cluster connection may have opened a reusable session since.
+        // Retry logins that needed a prompt, because the cluster connection may now have an SSH session to reuse.
         (state.state === 'failed' && state.error.code !== 'ssh.authFailed')
       )
     }

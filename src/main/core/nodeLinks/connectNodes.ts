@@ -7,7 +7,7 @@ export function connectNodes(
   clusters: Pick<LinkedClusters, 'all' | 'snapshot' | 'onChange'>,
   links: Pick<AllNodeLinks, 'connectAll'>,
 ): () => void {
-  /** The `since` timestamp last handled for each connection, so that nodes are connected once per reconnect. */
+  /** When each cluster last connected. Ensures that its nodes are connected only once per reconnect. */
   const lastHandledSince = new Map<string, string>()
   return clusters.onChange(() => {
     for (const { id } of clusters.all()) {

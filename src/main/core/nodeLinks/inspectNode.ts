@@ -25,7 +25,7 @@ const infoRecord = z.object({
 
 /**
  * Checks the node's identity, latency and root access.
- * @param verified whether this route has reached the node before. If so, a stopped or locked engine is tolerated.
+ * @param verified true if this route has reached the node before. If so, a stopped or locked engine is tolerated.
  * @param onStep reports progress text
  * @throws AppError `nodeLink.otherMachine`, or any error from the host
  */

@@ -70,7 +70,7 @@ export class AllNodeLinks implements NodeLinks {
     this.#runInBackground(this.#getLinks(connectionId).verifyManagerRoutes())
   }
 
-  /** Whether the remaining managers could form a quorum if the connection's own manager is down. */
+  /** Whether the other managers could form a quorum if the manager at the saved address is down. */
   couldLead(connectionId: string): boolean {
     return this.#getLinks(connectionId).otherManagers().length >= 2
   }

@@ -165,7 +165,7 @@ describe.skipIf(!hasLab)('node connections in the lab', () => {
     const output = labScript('exec', 'node2', 'openssl', 'x509', '-in', crt, '-noout', '-enddate')
     expect(machine.certificate?.until).toBe(new Date(output.trim().replace('notAfter=', '')).toISOString())
     expect(machine).toMatchObject({ storageDriver: 'overlay2', dockerRootDir: '/var/lib/docker', notes: [] })
-    // Retry, because the offset is only accurate if the response is fast.
+    // Retry, because the clock offset is only accurate if the response is fast.
     await eventually(async () => {
       const { clockOffsetMs } = await app.handlers.nodes.machine({ connectionId, node: 'node2' }, context)
       expect(Math.abs(clockOffsetMs ?? Infinity)).toBeLessThan(1000)

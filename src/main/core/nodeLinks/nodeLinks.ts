@@ -50,8 +50,8 @@ export interface NodeLinks {
    */
   host(connectionId: string, nodeId: string, signal: AbortSignal): Promise<Host>
   /**
-   * Like `host`, for background work such as a plan that checks every node. Rejected credentials are not retried
-   * until the user asks, because servers block repeated failures. Rethrows the earlier `ssh.authFailed` instead.
+   * Like `host`, for background work. If the node rejected the credentials earlier, rethrows that `ssh.authFailed`
+   * until the user retries manually, because servers block clients after repeated failures.
    */
   hostUnlessRefused(connectionId: string, nodeId: string, signal: AbortSignal): Promise<Host>
   /** Returns the host of the cluster connection, whether or not it is in a swarm. */
@@ -70,7 +70,7 @@ export interface NodeLinks {
   ): Promise<NodeLink[]>
   /** Answers the prompt of a node in the `asking` state; null cancels it. */
   answer(connectionId: string, nodeId: string, askId: string, answers: readonly string[] | null): void
-  /** Saves a custom endpoint if it reaches the right node. Its secrets are stored like a cluster connection's. */
+  /** Saves a custom endpoint and its secrets, after verifying that the endpoint reaches the right node. */
   set(connectionId: string, nodeId: string, endpoint: Endpoint, signal: AbortSignal): Promise<NodeLink>
   /** Like `set`, but takes an SSH host and account. Tries a direct route, then one through the current manager. */
   setLogin(connectionId: string, nodeId: string, login: SshHop, signal: AbortSignal): Promise<NodeLink>

@@ -48,7 +48,7 @@ export interface ReachNodeDeps {
   /** Whether a candidate has reached the node before. */
   readonly isVerified: (candidate: RouteCandidate) => boolean
   readonly onStep: (step: string) => void
-  /** Once the user has been prompted, no further routes are started in parallel. */
+  /** True if the user has seen a login prompt. No more routes are then tried in parallel. */
   readonly hasPrompted: () => boolean
 }
 
@@ -125,7 +125,7 @@ export async function reachNode(
   throw summarizeFailures(failures)
 }
 
-/** Picks the most useful error: from a host that responded, else a specific network error, else the last one. */
+/** Prefers an error from a host that responded, then a specific network error, then the last error. */
 function summarizeFailures(failures: readonly Failure[]): AppError {
   const mostInformative =
     failures.findLast(({ error }) => !noResponseFailures.has(error.code)) ??

@@ -138,7 +138,7 @@ ${ipvsCheckScript}`,
     ipvs: getField('ipvs') === null ? null : getField('ipvs') === 'yes',
     uptimeSeconds: number(getField('uptime')?.split(' ')[0]),
     disk: total && free ? { totalBytes: Number(total) * 1024, freeBytes: Number(free) * 1024 } : null,
-    // `date` truncates to whole seconds, so add 500 ms on average.
+    // `date` truncates to whole seconds, so add the average error of 500 ms.
     clockOffsetMs: now === null ? null : Math.round(now * 1000 + 500 - midpoint),
   }
 }

@@ -20,7 +20,7 @@ export interface ConnectionRoute {
   readonly keyFiles: readonly string[]
   /** The local OS user, which a local connection uses to log in to the other nodes. */
   readonly user: string
-  /** During a failover, the manager to use as the jump host instead of the saved one. */
+  /** During a failover, this manager replaces the saved manager as the jump host. */
   readonly fallbackManager?: Omit<RouteCandidate, 'way'> | null
 }
 

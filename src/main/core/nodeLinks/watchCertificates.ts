@@ -25,11 +25,11 @@ const swarmRecord = z.object({ TLSInfo: tlsInfo })
 const infoRecord = z.object({ DockerRootDir: text })
 
 const defaultIntervals = {
-  /** How often issuers are checked. A root CA rotation takes seconds to minutes. */
+  /** How often certificate issuers are checked. Short, because a root CA rotation can finish in seconds. */
   signersMs: 5_000,
-  /** The retry delay after a failed read, because the node may have become reachable. */
+  /** The delay before retrying a node whose certificate could not be read. */
   failedMs: 60_000,
-  /** The refresh interval after a successful read, because nodes renew certificates with the same issuer. */
+  /** How often a certificate is reread, to catch routine renewals, which do not change the issuer. */
   readMs: 3_600_000,
 }
 const MAX_CONCURRENT_READS = 12
@@ -73,7 +73,7 @@ export async function* watchCertificates(
     const read = { issuer, dueAt: Infinity }
     reads.set(nodeId, read)
     const found = await readCertificate(connectionId, nodeId, parts.links, slots, signal)
-    // A newer read has started, for example because the issuer changed.
+    // Discard this result if a newer read has started, for example because the issuer changed.
     if (reads.get(nodeId) !== read) return
     const delayMs = found.error === null ? intervals.readMs : intervals.failedMs
     reads.set(nodeId, { issuer, dueAt: performance.now() + delayMs })
@@ -141,7 +141,7 @@ async function rootDirOf(host: Host, signal: AbortSignal): Promise<string> {
   }
 }
 
-/** During a rotation, the swarm reports the new issuer first and the new root last. Nodes adopt them in that order. */
+/** During a CA rotation, the issuer changes before the trusted root does, both for the swarm and for each node. */
 async function readIssuers(engine: Engine, signal: AbortSignal): Promise<NodeIssuer[]> {
   const [rawNodes, rawSwarm] = await Promise.all([
     requestJson(engine, { path: '/nodes', about: 'the nodes' }, signal),

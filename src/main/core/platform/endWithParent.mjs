@@ -33,13 +33,13 @@ export function stopWatchingParent() {
 }
 
 /**
- * Runs a program as if it replaced this process: signals are forwarded, and it exits if this process is killed.
+ * Runs a program as if it replaced this process: signals are forwarded, and the program exits if this process is killed.
  * Resolves to its exit code, or rejects if it cannot be started. `onStart` receives the child process.
  */
 export async function runInstead(command, args, { onStart, ...options } = {}) {
   const env = { ...(options.env ?? process.env), ...endingWithParent }
   const child = spawn(command, args, { stdio: 'inherit', ...options, env })
-  // The terminal sends Ctrl-C to the whole group already.
+  // Do not forward Ctrl-C from a terminal, which already sends it to the whole process group.
   const forwardSignal = (signal) => {
     if (signal !== 'SIGINT' || !process.stdin.isTTY) child.kill(signal)
   }
@@ -70,7 +70,7 @@ function readProc(pid, name) {
   }
 }
 
-/** Needed on Windows, where an orphan's ppid does not change. */
+/** Detects the parent's exit on Windows, where the ppid of an orphaned process does not change. */
 function isRunning(pid) {
   try {
     return process.kill(pid, 0)

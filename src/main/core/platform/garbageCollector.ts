@@ -1,4 +1,4 @@
-// Tunes V8's garbage collector: for a small heap normally, and for throughput while large streams pass through the process.
+// Tunes V8's garbage collector to keep the heap small, but to favor throughput during large transfers.
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 
@@ -18,7 +18,7 @@ export function limitHeapGrowth(): void {
 
 /**
  * Passes data through and regularly triggers a minor GC to free used buffers. Otherwise, V8 runs dozens of full
- * collections per gigabyte, which use more CPU than the backup itself.
+ * collections per gigabyte, which use more CPU than transferring the data.
  */
 export async function* withPeriodicGc(data: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   let bytes = 0

@@ -13,12 +13,12 @@ localRanges.addSubnet('fe80::', 10, 'ipv6')
 const HINT =
   'macOS may be blocking access to the local network. Turn on Swarmdeck in System Settings ▸ Privacy & Security ▸ Local Network, then try again. If it is already on, check the address and the VPN.'
 
-/** Returns a hint if the missing permission may have caused this socket error. */
+/** Returns a hint if a missing macOS Local Network permission may have caused this socket error. */
 export const localNetworkHint = (error: unknown, platform: NodeJS.Platform): string | undefined =>
   platform === 'darwin' && isLocalHostUnreachable(error) ? HINT : undefined
 
 function isLocalHostUnreachable(error: unknown): boolean {
-  // A host name with several addresses fails with one error for each.
+  // If a hostname resolves to several addresses, Node reports one error per address.
   if (error instanceof AggregateError) return error.errors.some(isLocalHostUnreachable)
   if (!(error instanceof Error && 'code' in error && error.code === 'EHOSTUNREACH')) return false
   const address = 'address' in error ? String(error.address) : ''

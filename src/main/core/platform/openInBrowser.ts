@@ -27,13 +27,13 @@ interface LocalSystem {
   readonly user: string
   readonly platform: NodeJS.Platform
   readonly env: NodeJS.ProcessEnv
-  /** The best known host name or address of this computer. */
+  /** The hostname or address that other computers most likely use to reach this computer. */
   readonly name: string
 }
 
 /**
- * Returns an ssh command that forwards the port of `address` to the user's computer. Returns null if a browser is
- * available and this is not an SSH session. Both are checked because `sudo` and `tmux` hide an SSH session.
+ * Returns an ssh command that forwards the port of `address` to a remote user's computer, or null for a local user.
+ * A user counts as remote in an SSH session, or if there is no display, because `sudo` and `tmux` hide SSH sessions.
  */
 export function forwardCommand(address: URL, { user, platform, env, name }: LocalSystem): string | null {
   const [, , server = name, sshPort = '22'] = (env.SSH_CONNECTION ?? '').split(' ')

@@ -1,4 +1,4 @@
-// Files that only this account may read: the browser host's token and the key that encrypts its passwords.
+// Files that only this OS account may read. In browser mode, they hold the access token and the encryption key.
 import { closeSync, fstatSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { isAccessibleToOthers } from './fileModes.ts'
@@ -22,7 +22,7 @@ export function readPrivateFile(
 ): { readonly path: string; readonly text: string; readonly isNew: boolean } | null {
   const credentials = env['CREDENTIALS_DIRECTORY']
   if (path === null) {
-    // The mode is not checked: systemd protects the folder, and its ACLs look like group permissions.
+    // Skip the permission check: systemd protects the folder with ACLs, which would be mistaken for group access.
     const credentialPath = credentials === undefined ? null : join(credentials, credential)
     const text = credentialPath === null ? null : readIfExists(credentialPath)
     return credentialPath === null || text === null

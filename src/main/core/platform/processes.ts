@@ -51,7 +51,7 @@ export function findProgram(name: string, options: ProcessOptions, exists = isFi
 export interface SpawnPlan {
   readonly file: string
   readonly args: readonly string[]
-  /** cmd.exe does not understand the `\"` that Node would put into its arguments. */
+  /** Disables Node's argument escaping, because cmd.exe does not understand `\"`. */
   readonly windowsVerbatimArguments?: true
 }
 
@@ -113,7 +113,7 @@ export function stopProcessTree(
   try {
     process.kill(-child.pid, signal)
   } catch {
-    // The group has already exited, or belongs to root.
+    // The process group has already exited or belongs to root, so it cannot be signaled.
   }
 }
 

@@ -68,7 +68,7 @@ export async function findProxy(
     return {
       ...found,
       network: found.network || (attached?.name ?? ''),
-      // Traefik's HTTPS redirect takes priority over the HTTP route, so it can be toggled without updating the apps.
+      // Always add an HTTP route. Traefik's HTTPS redirect overrides it, so toggling the redirect needs no app updates.
       plainEntryPoint: isManaged ? 'web' : null,
     }
   }

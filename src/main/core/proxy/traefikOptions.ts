@@ -1,5 +1,5 @@
-// Parses Traefik's static configuration. Traefik uses the first available source and never combines them: a file,
-// arguments, or environment variables.
+// Parses Traefik's static configuration. Traefik reads only one source: a file if there is one, otherwise arguments,
+// otherwise environment variables.
 import { parse as parseToml } from 'smol-toml'
 import { parse as parseYaml } from 'yaml'
 

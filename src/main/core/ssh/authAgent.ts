@@ -72,7 +72,7 @@ export async function matchAgentKeys(
   return { held: [...new Set(held.values())], others: files.filter((each) => !held.has(each)) }
 }
 
-/** Exposes a single agent key and records whether it signed, which only happens if the server accepts the key. */
+/** Wraps one SSH agent key and records whether it was used for signing, which means that the server accepted it. */
 export class AgentKey extends ssh2.BaseAgent<ParsedKey> {
   readonly #agent: BaseAgent
   readonly #key: ParsedKey

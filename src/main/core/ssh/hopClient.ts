@@ -69,7 +69,7 @@ export function wrapSsh2Client(client: Client): HopClient {
         }
       }
     },
-    // This works as a ping: every server rejects the request immediately, and it needs no channel.
+    // Ping by canceling a port forward that does not exist. Servers reject that immediately, and it needs no channel.
     ping: (onResponse) => void client.unforwardIn('127.0.0.1', 1, onResponse),
     onEnd: (listener) => void client.once('close', listener).once('end', listener),
     end: () => void client.end(),

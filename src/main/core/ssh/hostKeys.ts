@@ -53,14 +53,14 @@ export const fingerprintOf = (raw: Buffer): string =>
 export interface HostKeyTarget {
   readonly host: string
   readonly port: number
-  /** The known_hosts name of the first jump host, if the address is only meaningful behind it. */
+  /** The known_hosts name of the first jump host. Set if `host` is an address on that jump host's network. */
   readonly gate?: string | null | undefined
 }
 
 /**
  * Reads the user's, the system's and Swarmdeck's known_hosts files for one host. Missing files count as empty.
  * @param otherPins fingerprints accepted for this host by other connections. They can confirm a key but never reject it.
- * @param files the files that ssh uses for this host. If set, the default files can likewise only confirm a key.
+ * @param files the known_hosts files configured for this host. If set, a mismatch in the default files is ignored.
  */
 export async function readHostKeyRecord(
   target: HostKeyTarget,
@@ -88,7 +88,7 @@ export function buildHostKeyRecord(
   const matching = entries.filter(
     (entry) => entry.matches(name) || (routed !== null && entry.matches(routed)),
   )
-  // Like ssh, accept a matching entry without a port on any port, and ignore such an entry if it differs.
+  // Like ssh, also trust a key that known_hosts lists without a port. A mismatch with such an entry is ignored.
   const bare = port === 22 ? [] : entries.filter((entry) => entry.matches(toKnownHostsName(host, 22)))
   const types = [...matching, ...bare].filter((entry) => !entry.revoked).map((entry) => entry.keyType)
   return {
@@ -208,11 +208,11 @@ export async function trustHostKey(
   if (error) throw error
   const name = toKnownHostsName(trust.host, trust.port)
   const gate = trust.gate ?? null
-  // If another server uses this address, save only the jump-scoped name. Otherwise, both keys would be trusted.
+  // If another server is known at this address, save the key only for this jump host, or both keys would be trusted.
   const direct = gate === null ? null : await readHostKeyRecord({ host: trust.host, port: trust.port }, deps)
   const isTaken = direct?.verdict(key).kind === 'changed'
   const names = [...(isTaken ? [] : [name]), ...(gate === null ? [] : [toJumpScopedName(name, gate)])]
-  // ssh does not understand jump-scoped names, so an entry with only that name goes in Swarmdeck's file.
+  // ssh ignores entries that are limited to a jump host, so they go in Swarmdeck's known_hosts file.
   const folder = trust.remember === 'user' && !isTaken ? join(deps.homeDir, '.ssh') : deps.dataDir
   await append(folder, `${names.join(',')} ${key.type} ${key.base64}\n`)
 }

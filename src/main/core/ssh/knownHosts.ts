@@ -68,7 +68,7 @@ function namePatterns(field: string): (name: string) => boolean {
   }
 }
 
-/** Only `*` and `?` are special: the brackets of `[host]:port` are not. */
+/** Only `*` and `?` are wildcards. The brackets in `[host]:port` are literal. */
 function wildcard(pattern: string): (name: string) => boolean {
   const source = pattern
     .replace(/[.+^${}()|[\]\\]/g, '\\$&')

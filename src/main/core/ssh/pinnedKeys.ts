@@ -1,7 +1,7 @@
 // A host key pinned by one saved connection is also trusted on every other route to that host.
 import type { Endpoint } from '../../../shared/model/connection.ts'
 
-/** Includes the pins of both targets and jump hosts. */
+/** Returns the fingerprints pinned for this host, whether it is used as a target or as a jump host. */
 export function findPinnedKeys(endpoints: readonly Endpoint[], host: string, port: number): string[] {
   const hops = endpoints.flatMap((endpoint) => (endpoint.kind === 'ssh' ? [endpoint, ...endpoint.jump] : []))
   const pins = hops.flatMap((hop) =>

@@ -22,7 +22,7 @@ interface LoginRequest {
 
 type HostKeyCheck = (hop: RouteHop, key: HostKey) => Promise<boolean>
 
-/** Logs in, or joins another connection that has completed or is prompting for the same login. */
+/** Logs in, or reuses the SSH session of another connection with the same credentials, waiting for it if needed. */
 export class SharedLogin {
   readonly ask: PromptUser | null
   readonly #key: string
@@ -91,7 +91,7 @@ export class SharedLogin {
   }
 
   /**
-   * @param claim whether to take ownership of the prompt if no other login has it
+   * @param claim if true, this connection prompts the user, unless another connection is already doing so
    * @throws AppError cancelled, or the signal's reason
    */
   async #join(claim: boolean): Promise<SshSession | null> {

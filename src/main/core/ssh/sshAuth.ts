@@ -38,7 +38,7 @@ export interface SystemSshFallback {
   readonly proofs: readonly string[]
   readonly settings: SshSettings
   readonly ask: PromptUser | null
-  /** Enables prompts. True only if any prompt must be a second factor that follows key authentication. */
+  /** True if ssh may prompt. Set only if the server requires a key first, so that a prompt is a second factor. */
   readonly asksNext: boolean
 }
 
@@ -327,8 +327,8 @@ function createLogin(
     next(accepted, partial) {
       // Start with `none`: the rejection lists the supported methods and does not count as a failed attempt.
       if (accepted === null) return { type: 'none', username: hop.user }
-      // ssh2 hides the server's response to an agent key. If a key signed but the login continues, it was the
-      // first factor. The second is almost always a prompt; if not, the next response lists the methods.
+      // ssh2 does not report partial success for agent keys. If the server accepted a key but the login continues, a
+      // second factor is needed. Try keyboard-interactive; if that is wrong, the server's reply lists its methods.
       const isAgentStep = offered?.agentKey?.hasSigned === true
       offered = null
       needsSecondFactor ||= partial || isAgentStep

@@ -172,7 +172,7 @@ async function throttleLogin<T>(
   logInOnce: () => Promise<T>,
   attempt: Attempt,
 ): Promise<T> {
-  // Remove the target's name, so that all hosts behind the same ProxyCommand share one limit.
+  // Remove the hostname from the command, so that all hosts behind the same ProxyCommand share one login limit.
   const gate = proxyCommand === null ? `${host} ${port}` : proxyCommand.replaceAll(host, '')
   const slots = loginSlots.get(gate) ?? new Semaphore(MAX_CONCURRENT_LOGINS)
   loginSlots.set(gate, slots)

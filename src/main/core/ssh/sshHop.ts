@@ -31,7 +31,7 @@ export interface HopLogin {
 /** How long to wait for a valid SSH banner from a server that has sent data. */
 const BANNER_TIMEOUT_MS = 6000
 
-/** Thrown internally if the pinned key may be of another type. The handshake is retried without this type. */
+/** Thrown if the pinned key may have a different type than the presented key, to retry with other key types. */
 export class KeyTypeMismatchError extends Error {
   readonly keyType: string
   readonly hostKeyError: AppError
@@ -74,8 +74,8 @@ export function logIn(
     const onAbort = (): void => fail(signal.reason)
     const onCanceled = (): void => fail(hop.login.canceled.reason)
 
-    // ssh2 would wait forever for a non-SSH server to send a banner. The attempt timeout covers silent servers
-    // and slow key exchanges.
+    // ssh2 would wait forever if a server sends something other than an SSH banner. Servers that send nothing and
+    // slow key exchanges are handled by the overall connection timeout.
     const greeting = setTimeout(() => {
       if ('bytesRead' in sock && sock.bytesRead !== 0 && !hasGreeted())
         fail(toSshError(new Error('no greeting'), false, hop, address, firstLine()))
@@ -114,7 +114,7 @@ export function logIn(
         sock,
         username: hop.user,
         readyTimeout: 0, // The attempt has its own timeout, which pauses during prompts.
-        // A long keepalive, similar to TCP's timeout, that closes dead terminals. The heartbeat detects outages sooner.
+        // Close dead terminals after 15 minutes, similar to TCP's timeout. The Docker heartbeat detects outages sooner.
         keepaliveInterval: 15_000,
         keepaliveCountMax: 60,
         strictVendor: false,
@@ -167,7 +167,7 @@ function captureGreeting(sock: Duplex): {
     text += chunk.toString('latin1')
     if (text.length > 200) sock.off('data', onData)
   }
-  // Attach only when ssh2 does, because the first 'data' listener starts the stream flowing.
+  // Wait until ssh2 adds its 'data' listener. Listening earlier would start the stream, and ssh2 would miss data.
   const join = (event: string): void => {
     if (event !== 'data') return
     sock.off('newListener', join)
@@ -195,8 +195,8 @@ function toSshError(
 ): AppError {
   const text = error.message
   if (error.level === 'client-authentication') return hop.login.getError()
-  // Some servers report too many keys and others just disconnect. A booting server also disconnects, but
-  // after the first key that it accepts.
+  // After too many rejected keys, some servers disconnect without an error message. Count the rejected keys to
+  // distinguish that from a booting server, which disconnects after it accepts a key.
   if (/too many authentication failures/i.test(text) || (authenticating && hop.login.countRejectedKeys() > 2))
     return hop.login.getError(true)
   if (authenticating)
@@ -208,7 +208,7 @@ function toSshError(
         details: { hop: hop.index, undecided: true },
       },
     )
-  // OpenSSH 9.8 and later (PerSourcePenalties).
+  // OpenSSH 9.8 and later send this text to clients that are temporarily blocked (PerSourcePenalties).
   const isBlocked = /^Not allowed at this time/i.test(firstLine)
   const hungUp = !isBlocked && /closed|lost before handshake|ECONNRESET/i.test(text)
   const reason =

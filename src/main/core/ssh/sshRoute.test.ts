@@ -35,7 +35,7 @@ it('takes the address, port and jump host from the config, and the user from the
     ['ops@10.0.0.1:2200', 0, '10.0.0.1:2200'],
   ]
   expect(await route(alias + edge, { host: 'prod' })).toEqual(expected)
-  // Without ssh on the PATH.
+  // The result is the same if ssh is not on the PATH.
   expect(await route(alias + edge, { host: 'prod', user: 'ops' }, { PATH: home })).toEqual(expected)
 })
 

@@ -30,8 +30,8 @@ export interface KnownAs extends Address {
 }
 
 /**
- * Returns all hops in order, ending with the target. The connection's jump hosts override those in the SSH config,
- * but the config still determines how the first one is reached. The user always comes from the connection.
+ * Returns all hops in order, ending with the target. The saved connection's jump hosts and username override the
+ * SSH config, but the config still determines how the first jump host is reached.
  */
 export async function resolveSshRoute(endpoint: SshEndpoint, deps: RouteDeps): Promise<readonly RouteHop[]> {
   const given = [...endpoint.jump, endpoint]

@@ -15,7 +15,7 @@ interface SessionOptions {
   readonly hostKey: HostKey | null
 }
 
-/** How long to keep an unresponsive session that required a prompt, in case it recovers. */
+/** How long to wait for an unresponsive session to recover if reconnecting would prompt the user again. */
 const UNRESPONSIVE_GRACE_MS = 5 * 60_000
 const PING_TIMEOUT_MS = 3000
 

@@ -30,7 +30,7 @@ export interface SshSettings {
   /** In the order that ssh offers them. Falls back to the default keys if none are configured. */
   readonly identityFiles: readonly string[]
   readonly certificateFiles: readonly string[]
-  /** If true, other keys in the agent are not offered. */
+  /** If true, agent keys that are not in `identityFiles` are not offered. */
   readonly identitiesOnly: boolean
   /** The agent's socket path, `DEFAULT_AGENT` if unset, or null if disabled. */
   readonly identityAgent: string | null
@@ -65,8 +65,8 @@ export const getCustomIdentityFiles = ({ identityFiles }: SshSettings, homeDir: 
   identityFiles.filter((file) => !defaultKeyNames.some((name) => file === join(homeDir, '.ssh', name)))
 
 /**
- * A port other than 22 is treated as explicit. If no Host line matches the address but an alias resolves to it with
- * the same user and port, that alias's settings apply, because earlier versions saved the resolved address.
+ * A port other than 22 overrides the SSH config. Earlier Swarmdeck versions saved addresses instead of aliases, so an
+ * address that matches no Host line uses the settings of an alias with the same address, user and port.
  */
 export async function resolveSshSettings(hop: HopTarget, deps: SshSettingsDeps): Promise<SshSettings> {
   const host = bareHost(hop.host)

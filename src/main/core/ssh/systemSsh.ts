@@ -71,7 +71,7 @@ export interface SystemLogin {
   readonly proofs: readonly string[]
   /** Null if the user cannot be prompted. */
   readonly ask: PromptUser | null
-  /** Enables prompts. Set only if a prompt must be the second factor after key authentication. */
+  /** True if ssh may prompt. Set only if the server requires a key first, so that a prompt is a second factor. */
   readonly asksNext: boolean
 }
 
@@ -143,7 +143,7 @@ export async function logInWithSystemSsh(
     const stop = (): void => stopProcessTree(master, deps)
     const limited = AbortSignal.any([signal, canceled.signal, timeout.signal])
     limited.addEventListener('abort', stop, { once: true })
-    // LocalCommand prints a line after the login.
+    // Any output means that the login succeeded, because ssh then runs a LocalCommand that prints a line.
     const failure = await Promise.race([once(master.stdout, 'data').then(() => null), ended])
     limited.removeEventListener('abort', stop)
     clearTimeout(clock)
@@ -286,7 +286,7 @@ function clientOf({ folder, control: options, env, ended, stop, stream }: Master
     forward: (host, port, signal) => forward(`${host.includes(':') ? `[${host}]` : host}:${port}`, signal),
     streamLocal: forward,
     exec: async (command, signal) => run(['-T', '--', target, command], signal),
-    // Without a local TTY, ssh requests one with no size or modes. `stty` on the server sets them.
+    // Without a local TTY, ssh creates the remote TTY with no size or modes, so they must be set with `stty`.
     terminal: async (command, _size, signal) => run(['-tt', '-e', 'none', '--', target, command], signal),
     listen: async (port, onConnection) => {
       const path = join(folder, `r${port}`)

@@ -10,7 +10,7 @@ export interface CaRotation {
   readonly round: number
   /** PEM of the trusted root. Switches to the new root only after every node has a new certificate. */
   readonly trustRoot: string
-  /** Public key of the current issuer. Switches to the new root when the rotation starts. */
+  /** Public key of the CA that issues node certificates. Changes as soon as a rotation starts. */
   readonly issuer: string
   readonly nodes: readonly CaNode[]
 }
@@ -62,6 +62,6 @@ export async function readCaRotation(engine: Engine, signal: AbortSignal): Promi
   }
 }
 
-/** Whether the node has a certificate from the current issuer and, after the rotation, trusts only that root. */
+/** Whether the node's certificate is from the current CA. After a rotation, the node must also trust only that CA. */
 export const isRenewed = (node: CaNode, { rotating, issuer, trustRoot }: CaRotation): boolean =>
   node.issuer === issuer && (rotating || node.trustRoot === trustRoot)

@@ -256,7 +256,7 @@ describe('the cluster feed', () => {
     const before = fake.urls().filter((each) => each.startsWith('/services')).length
     await sleep(4000)
     clearInterval(dropTimer)
-    // With delays of 0.3, 0.6, 1.2 and 2.4 s, at most four retries fit. A fixed 0.3 s would allow a dozen.
+    // With backoff (0.3, 0.6, 1.2, 2.4 s), there is time for at most four retries. Without it, there would be a dozen.
     expect(streams().length).toBeGreaterThan(2)
     expect(streams().length).toBeLessThan(7)
     expect(fake.urls().filter((each) => each === '/tasks')).toHaveLength(1)

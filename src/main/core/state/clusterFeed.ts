@@ -49,7 +49,7 @@ const WATCHED_FOR_MS = 30_000
 export interface FeedOptions {
   /** Whether the connection reached a swarm the last time Swarmdeck ran. */
   readonly wasManager?: boolean
-  /** How long errors that a Docker restart can cause are treated as temporary. */
+  /** How long a "not a manager" error is treated as temporary, because Docker may be restarting. */
   readonly restartMs?: number
   /** Loads the task exits that an earlier Swarmdeck run recorded, by service id. */
   readonly exitsOf?: (swarmId: string) => FeedSnapshot['exitsOf']
@@ -84,7 +84,7 @@ export class ClusterFeed {
   #needsAll = false
   /** Early state from the current connection, while the tasks of a large swarm are still loading. */
   #preview: ClusterState | null = null
-  /** False if the published problem predates the last reconnect or `reread`. */
+  /** False if `state.problem` was set before the last reconnect or `reread`, and so may be outdated. */
   #isProblemCurrent = false
   /** True if the engine was a manager earlier. A "not a manager" error may then mean Docker is restarting. */
   #wasManager: boolean
@@ -125,7 +125,7 @@ export class ClusterFeed {
     return this.#snapshot.exitsOf.get(serviceId) ?? noExits
   }
 
-  /** Restart histories by service id. Services without any are omitted. */
+  /** Restart histories by service ID. Services that never restarted are omitted. */
   get exitsOf(): FeedSnapshot['exitsOf'] {
     return this.#snapshot.exitsOf
   }
@@ -188,8 +188,8 @@ export class ClusterFeed {
   }
 
   /**
-   * The state with up-to-date services. A small swarm is polled again; a large one may be a few seconds old.
-   * During the first sync of a large swarm, running services use Docker's task counts.
+   * Returns the state, polling the services first if they are outdated. For a large swarm, the result may be a few
+   * seconds old, and it uses Docker's replica counts until the tasks have loaded.
    */
   async current(signal: AbortSignal): Promise<ClusterState> {
     const requestedAt = performance.now()
@@ -403,7 +403,8 @@ export class ClusterFeed {
     if (!mayIndicateRestart(problem)) return false
     this.#link.doubt?.(problem)
     this.#restartsSince ??= performance.now()
-    // Use a shorter grace period before the first sync: Docker just accepted a connection, so it is not stopping.
+    // Use a shorter grace period before the first sync: Docker just accepted a connection, so it can only be
+    // starting, which takes less time than stopping.
     const graceMs = this.state.synced ? this.#restartMs : this.#restartMs / 3
     if (performance.now() - this.#restartsSince >= graceMs) {
       this.#wasManager = false

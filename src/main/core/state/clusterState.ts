@@ -25,7 +25,7 @@ export interface ClusterState {
   readonly taskStates: ReadonlyMap<string, Readonly<Partial<Record<TaskState, number>>>>
   /** Whether a sync has ever completed. The state may still be stale: see `link` and `asOf`. */
   readonly synced: boolean
-  /** Set for a large, unwatched swarm. Stable services use Docker's counts, and their tasks are not loaded. */
+  /** True for a large swarm that nobody is viewing. Tasks of stable services are not loaded; Docker's counts are used. */
   readonly partial?: boolean
   /** ISO time of the last complete read. */
   readonly asOf: string | null
@@ -45,8 +45,8 @@ export interface ClusterState {
 }
 
 /**
- * Last backup time by service id, for services with data on a node's local disk. With several volumes, the
- * oldest of their latest backups is used. Null if some data has no backup. Excluded services are omitted.
+ * Last backup time by service ID, for services with data on a node's local disk. With several volumes, the least
+ * recently backed up volume counts. Null if a volume has no backup. Omits services excluded from backups.
  */
 export type ServiceBackups = ReadonlyMap<string, string | null>
 

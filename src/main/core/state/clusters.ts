@@ -50,14 +50,14 @@ const PASSWORD_RETRY_MS = 15 * 60_000
 const ADDRESS_TIMEOUT_MS = 8_000
 /** A shared bastion host rejects too many simultaneous logins (MaxStartups in sshd). */
 const MAX_PARALLEL_CONNECTS = 4
-/** After this long, a slow connection frees its slot for the next one. */
+/** After this long, a slow connection attempt no longer counts toward MAX_PARALLEL_CONNECTS. */
 const CONNECT_SLOT_MS = 3_000
 
 /** Hooks that features attach to open clusters. */
 export interface ClusterObservers {
   /** Records the cluster's activity. Null disables recording. */
   recorder(connectionId: string): Recorder | null
-  /** Finds an address that the manager advertises but no longer has, or returns null. */
+  /** Returns the manager's advertised address if the host no longer has that address, and null otherwise. */
   goneAddress(engine: Engine, host: Pick<Host, 'shell'>, signal: AbortSignal): Promise<LostAddress | null>
 }
 const noObservers: ClusterObservers = { recorder: () => null, goneAddress: async () => null }
@@ -120,7 +120,7 @@ export class Clusters {
       throw new AppError('connection.notConnected', `${this.#list.get(id).name} is disconnected.`)
     }
     const { state } = link
-    // Without a cooldown, every use would attempt another login.
+    // Without a cooldown, every request to a failed connection would trigger another login attempt.
     if (state.state === 'failed' && state.nextTryAt === null) {
       const isPassword = state.error.code === 'ssh.authFailed' && this.#usesPassword(id)
       const cooldownMs = isPassword ? PASSWORD_RETRY_MS : RETRY_ON_USE_MS
@@ -155,7 +155,7 @@ export class Clusters {
     return null
   }
 
-  /** Whether the cluster is unreachable because this computer is offline. Opens nothing. */
+  /** Whether the cluster is unreachable because this computer is offline. Does not connect. */
   isOffline(id: string): boolean {
     return this.#open.get(id)?.isOffline ?? false
   }
@@ -176,7 +176,7 @@ export class Clusters {
     this.#open.get(id)?.feed.setBrokenRoutes(routes)
   }
 
-  /** Finds an address that the current manager advertises but no longer has. Also null if the check cannot run. */
+  /** Returns the manager's advertised address if the host has lost it. Null if it is valid or cannot be checked. */
   async goneAddress(id: string, signal: AbortSignal): Promise<LostAddress | null> {
     const managers = this.#managers()
     const { endpoint } = this.#list.get(id)
@@ -194,7 +194,7 @@ export class Clusters {
     }
   }
 
-  /** Other connections last seen in this swarm. `engine` is null if disconnected. Opens nothing. */
+  /** Lists other saved connections to the same swarm without opening them. `engine` is null if disconnected. */
   findOtherConnections(
     id: string,
     swarmId: string,
@@ -264,7 +264,7 @@ export class Clusters {
     await Promise.all(wanted.map(({ id }) => this.#connectInTurn(id)))
   }
 
-  /** Like `connectAll`, but also connects the matching clusters that the user disconnected. */
+  /** Like `connectAll`, but also connects manually disconnected clusters for which `shouldConnect` is true. */
   connectIncludingDisconnected(shouldConnect: (id: string) => boolean): Promise<void> {
     for (const id of this.#disconnected) if (shouldConnect(id)) this.#setDisconnected(id, false)
     const connecting = this.connectAll()

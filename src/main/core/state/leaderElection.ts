@@ -10,7 +10,7 @@ const RETRY_INTERVAL_MS = 500
 export const isManagerTimeout = (error: unknown): boolean =>
   error instanceof Error &&
   (/deadline ?exceeded/i.test(error.message) ||
-    // Also match a timeout wrapped by `toSwarmError`. Other error codes refer to a different host.
+    // Also match a timeout wrapped by `toSwarmError`. Check the code, because a failed join has the same cause.
     (error instanceof AppError && error.code === 'timeout' && isManagerTimeout(error.cause)))
 
 /** Whether the managers report that they have no leader, or time out. */

@@ -32,13 +32,13 @@ export class OpenCluster {
   /** True if the connected manager is the only ready node. */
   #alone = false
   #summaryCache: { readonly state: ClusterState; readonly summary: LiveSummary } | null = null
-  /** The connection state for summaries, with retries hidden. */
+  /** The connection state shown in summaries. It stays `failed` during automatic retries. */
   #displayedState: LinkState | null = null
 
   constructor(
     connection: { readonly name: string; readonly endpoint: Endpoint; readonly secrets: EndpointSecrets },
     others: OtherManagers & {
-      /** Returns an address that the current manager advertises but no longer has, or null. */
+      /** Returns the manager's advertised address if the host no longer has that address, and null otherwise. */
       goneAddress(signal: AbortSignal): Promise<LostAddress | null>
     },
     deps: TransportDeps,

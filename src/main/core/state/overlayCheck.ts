@@ -16,7 +16,7 @@ import { waitUntil } from '../jobs/waitUntil.ts'
 const OVERLAY_JOIN_TIMEOUT_MS = 6000
 const POLL_INTERVAL_MS = 200
 
-/** Each restart needs another unlock, which can trigger the bug again (observed in two of five unlocks). */
+/** After each Docker restart, the node must be unlocked again, which can retrigger the bug (seen in 2 of 5 unlocks). */
 export const MAX_DOCKER_RESTARTS = 6
 
 const peersRecord = z.object({ Peers: list(z.unknown()) })
@@ -41,7 +41,7 @@ export async function lacksOverlays(
   return isPeer === false
 }
 
-/** Null if there is no ingress network. A restarted manager may not have synced it yet. */
+/** Null if no ingress network is listed, which can also happen briefly after a manager restarts. */
 async function isIngressPeer(engine: Engine, signal: AbortSignal): Promise<boolean | null> {
   const mesh = (await listNetworks(engine, signal)).find(({ ingress }) => ingress)
   if (mesh === undefined) return null
@@ -59,8 +59,8 @@ export const overlaysHint =
   'This Docker bug can occur after unlocking a swarm or forcing a new cluster. Restart Docker on the node, unlock it if needed, and check again.'
 
 /**
- * Replaces the error from POST /networks/create if the node has this bug. Docker's own errors are misleading:
- * that it is not in a swarm (20.10), or `no VNI provided` (28.5).
+ * Replaces the error from POST /networks/create if overlay networking is broken on the node. Docker misleadingly
+ * reports that the node is not in a swarm (20.10), or `no VNI provided` (28.5).
  */
 export async function explainOverlayError(
   engine: Engine,

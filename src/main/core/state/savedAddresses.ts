@@ -39,7 +39,7 @@ const DEFAULT_SWARM_PORT = '2377'
 export const portOf = (address: string): string =>
   /^(?:\[[^\]]*\]|[^:]*):(\d+)$/.exec(address)?.[1] ?? DEFAULT_SWARM_PORT
 
-/** Prefers the requested address, then the previous one, then the default route's. Null if the host has none. */
+/** Prefers the requested address, then the previous address, then the default interface. Null if there is no address. */
 export const chooseAdvertiseAddress = (
   requested: string | undefined,
   before: string,

@@ -1,5 +1,5 @@
 // Tracks sessions on a cluster, such as terminals and port forwards. A session is closed when its connection
-// is removed or becomes read-only. The audit log records who, where and when, but never the session's data.
+// is removed or becomes read-only. The audit log records the user, target and time, but never the session's data.
 import { AppError } from '../../../shared/errors.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
 import type { Connection } from '../../../shared/model/connection.ts'

@@ -24,7 +24,7 @@ class FakeLink implements ManagerConnection {
   constructor(host: string, isReachable: boolean) {
     this.host = host
     this.isReachable = isReachable
-    // Only compared by identity, never called.
+    // A stub is enough, because the tests only compare engines by identity.
     this.fakeEngine = Object.create({ engineVersion: host })
   }
   become(state: LinkState): void {

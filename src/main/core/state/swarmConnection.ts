@@ -39,12 +39,12 @@ export interface SwarmConnectionDeps {
 }
 
 export const failoverTiming = {
-  /** A manager that responded this recently may only be restarting, so failover waits. */
+  /** Failover waits this long after the manager's last response, because the manager may only be restarting. */
   restartGraceMs: 4_000,
   /** The delay between searches for a fallback manager. Doubles up to `maxSearchDelayMs`. */
   searchDelayMs: 5_000,
   maxSearchDelayMs: 60_000,
-  /** The interval between health checks of the saved manager, after it reconnects and before failback. */
+  /** How often to check whether the saved manager is healthy enough to switch back to it. */
   checkIntervalMs: 2_000,
   /** The saved manager must be stable this long before failback, because a restarting manager can flap. */
   stableMs: 15_000,
@@ -176,7 +176,7 @@ export class SwarmConnection {
   #onSaved(state: LinkState): void {
     switch (state.state) {
       case 'connected':
-        // Latency updates also arrive as `connected`, and must not cancel a search that `doubt` started.
+        // Latency updates also emit `connected`. Only a real reconnect may cancel the search for a fallback manager.
         if (this.#wasDisconnected) this.#endSearch()
         this.#wasDisconnected = false
         if (this.#fallback !== null && this.#checks === null) void this.#checkSaved()
@@ -244,7 +244,7 @@ export class SwarmConnection {
     const link = this.#deps.open(manager.endpoint, manager.secrets)
     try {
       const engine = await waitUntilReady(link, signal)
-      // If the saved manager is connected, switching helps only if the other can read the swarm.
+      // If the saved manager is still connected, switch only if the fallback manager can read the swarm.
       if (this.#saved.state.state === 'connected') await this.#deps.check(engine, signal)
     } catch (thrown) {
       await link.close()

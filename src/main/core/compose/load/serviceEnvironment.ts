@@ -13,7 +13,7 @@ export interface EnvironmentContext {
   readonly lookup: Lookup
   /** Like `lookup`, but ignores `.env`. */
   readonly lookupGiven: Lookup
-  /** Called for each name without a value, which is passed through from the stack's variables. */
+  /** Called for each variable that is listed without a value and so takes its value from the stack's variables. */
   readonly onPassThrough: (name: string, place: ComposeLocation) => void
   readonly problems: Problems
 }

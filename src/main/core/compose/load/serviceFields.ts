@@ -150,7 +150,7 @@ const nonEmpty: Merge<readonly string[]> = (base, override) =>
 const append = <T>(base: readonly T[] | undefined, override: readonly T[] | undefined) =>
   override === undefined || override.length === 0 ? base : [...(base ?? []), ...override]
 
-/** The last entry for each key wins, even within the first file. The result is sorted. */
+/** Merges two lists and sorts the result. The last entry for each key wins, even if both are in the first file. */
 const mergeByKey =
   <T>(keyOf: (item: T) => string, orderOf: (item: T) => string | number = keyOf): Merge<readonly T[]> =>
   (base, override) => {
@@ -247,7 +247,7 @@ const healthcheckRules: FieldRules<ComposeHealthcheck> = {
       const line = textOf(tree)
       return line === undefined ? textsOf(tree) : ['CMD-SHELL', line]
     },
-    // Surprisingly, the CLI concatenates the commands.
+    // Surprisingly, the CLI concatenates the health check commands when it merges two files.
     merge: append,
   },
   interval: apiField('Interval', duration),
@@ -272,7 +272,7 @@ const serviceRules: FieldRules<Omit<ComposeService, 'name' | 'ignored'>> = {
   stop_signal: apiField('StopSignal', text),
   stop_grace_period: apiFieldEvenIfEmpty('StopGracePeriod', duration),
   sysctls: apiField('Sysctls', mapping),
-  // `default` is implied, so it is not exported.
+  // `isolation: default` is the same as no value, so it is omitted from exported stack files.
   isolation: {
     ...apiField('Isolation', text),
     format: (apiValue) => (apiValue === 'default' ? undefined : apiValue),

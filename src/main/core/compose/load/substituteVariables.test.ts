@@ -18,7 +18,7 @@ describe('substitute', () => {
     ['${A?e}', '1'],
     ['${E?e}', ''],
     ['$$A $$$$', '$A $$'],
-    // These match the output of docker stack config, including its quirks.
+    // The expected values match the output of `docker stack config`, including its quirks.
     ['$A-foo', '1'],
     ['$U-foo bar} z', 'foo bar} z'],
     ['${U:-${A}}', '${A}'],

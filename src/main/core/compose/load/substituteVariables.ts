@@ -19,7 +19,10 @@ export interface Substitution {
   readonly lastValidAt: number
 }
 
-/** `foreign`: Compose accepts the syntax but the CLI does not. `nested`: the CLI does not expand defaults. */
+/**
+ * `foreign`: Compose accepts the syntax but the CLI does not.
+ * `nested`: a default value contains another variable, which the CLI does not expand.
+ */
 export type TemplateIssue =
   | { readonly kind: 'invalid'; readonly at: number; readonly near: string }
   | {
@@ -88,7 +91,7 @@ interface Expansion {
 const operators = [':-', '-', ':?', '?', ':+', '+'] as const
 
 function expand(expression: string, lookup: Lookup): Expansion {
-  // The text after + may contain - and ?, which are not operators there.
+  // In `${A+text}`, any `-` or `?` in the text is literal and must not be read as an operator.
   const alternative = /^[_a-zA-Z0-9]+:?\+/.test(expression)
   const operator = operators.find((each) => each.endsWith('+') === alternative && expression.includes(each))
   const cut = operator === undefined ? expression.length : expression.indexOf(operator)

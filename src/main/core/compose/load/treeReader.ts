@@ -120,7 +120,7 @@ export class TreeReader {
     return leaf
   }
 
-  /** Whether a | or > block ends the file without a newline. The parser adds one, but the CLI does not. */
+  /** Whether a block scalar (`|` or `>`) ends the file without a newline. `yaml` adds the newline; the CLI does not. */
   #lacksFinalNewline({ type, range }: Scalar): boolean {
     const { text } = this.#source
     const block = type === Scalar.BLOCK_LITERAL || type === Scalar.BLOCK_FOLDED

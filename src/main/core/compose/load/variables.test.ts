@@ -33,7 +33,7 @@ describe('a value in .env', () => {
     ['"l1\nl2 $GIVEN\n\nl4"', 'l1\nl2 given\n\nl4'],
     ["'l1\nB=$GIVEN'", 'l1\nB=$GIVEN'],
     ['"x\r\ny"\r', 'x\r\ny'],
-    // Compose rejects this. Swarmdeck keeps it unchanged.
+    // Compose rejects an unclosed `${`. Swarmdeck keeps the value unchanged.
     ['pa${ss', 'pa${ss'],
   ])('%j is %j', (raw, value) => {
     const { values, reported } = read(`A=${raw}\nexport LAST : 1`, { GIVEN: 'given' })

@@ -1,4 +1,4 @@
-// The variables used for interpolation. Explicitly set variables override those in `.env`.
+// The variables used for interpolation. Explicitly set variables override variables from `.env`.
 import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
 import type { ComposeLocation, StackCheck } from '../../../../shared/model/stack.ts'
 import { escapeDollars, parseEnvStatement, type EscapedLookup } from './envStatement.ts'

@@ -10,7 +10,7 @@ export interface YamlDocument {
   readonly nextAt: number | null
 }
 
-/** With `nulls`, null literals are parsed as null instead of strings. Throws if nesting is too deep. */
+/** If `nulls` is true, null literals are parsed as null instead of strings. Throws if nesting is too deep. */
 export function parseYamlDocument(text: string, { nulls = false } = {}): YamlDocument {
   // The failsafe schema keeps scalars as strings, so that they can be resolved with Go's rules later.
   const composer = new Composer({

@@ -19,10 +19,10 @@ import { isUnstable, type TaskPollScheduler } from './taskPollScheduler.ts'
 const SERVICES_INTERVAL_MS = 1_500
 const NODES_INTERVAL_MS = 4_000
 const NETWORKS_AND_INFO_INTERVAL_MS = 30_000
-/** Poll results stay fresh for the poll's duration multiplied by this factor. */
+/** A poll result is reused for this many times as long as the poll took, so slow swarms are polled less often. */
 const MAX_AGE_FACTOR = 10
 
-/** What the next poll must read, even if it is not due. */
+/** The object types that the next poll must read, even if their poll interval has not elapsed. */
 export interface PollRequest {
   services: boolean
   nodes: boolean
@@ -130,7 +130,7 @@ export class ClusterPoller {
     return nodes
   }
 
-  /** Schedules a task poll for services on nodes that just went down, because Docker's counts include those tasks. */
+  /** Schedules a task poll for services on nodes that just went down, because Docker still counts their tasks as running. */
   async #touchLost({ state }: FeedSnapshot, nodes: readonly SwarmNode[], signal: AbortSignal): Promise<void> {
     const lost = nodes.filter((node) => node.state === 'down' && state.nodes.get(node.id)?.state !== 'down')
     for (const id of await findServicesOnNodes(this.#engine, lost, signal))

@@ -103,7 +103,7 @@ function withStartTimes(tasks: readonly Task[], before: readonly Task[] = []): r
   })
 }
 
-/** @param before the tasks that the changed services had */
+/** @param before the previous tasks of the changed services */
 function withRetainedTasks(
   snapshot: FeedSnapshot,
   changed: ReadonlySet<string>,

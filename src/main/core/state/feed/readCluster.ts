@@ -1,5 +1,5 @@
-// The full sync. It also runs after each reconnect, because Docker cannot replay events far enough back.
-// Loading all tasks of a large swarm takes seconds, so that happens only on demand and after a preview.
+// Reads the full cluster state. Runs after each reconnect too, because Docker cannot replay all missed events.
+// Loading all tasks of a large swarm takes seconds, so they are loaded on demand, after the services are published.
 import type { Service } from '../../../../shared/model/service.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 import type { Engine } from '../../docker/engine.ts'
@@ -40,7 +40,7 @@ export interface SyncDeps {
 const PREVIEW_DELAY_MS = 500
 /** Up to this many nodes, tasks are requested early to save a round trip. Larger swarms load services first. */
 const EAGER_TASKS_MAX_NODES = 50
-/** Loading this many tasks is always slow. */
+/** With this many tasks, loading is assumed to be slow. */
 const LARGE_SWARM_TASKS = 20_000
 /** If more than this fraction of services is unstable, load all tasks instead of a partial snapshot. */
 const MAX_UNSTABLE_RATIO = 1 / 4

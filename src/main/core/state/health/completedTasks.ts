@@ -1,5 +1,5 @@
-// For services that run once, such as migrations. Docker does not restart a slot whose task completed, but
-// still counts it as a missing replica.
+// Finds the completed tasks of services that run once, such as migrations. Docker does not restart a completed
+// task, but still counts it as a missing replica.
 import { isJob, type Service } from '../../../../shared/model/service.ts'
 import type { Task } from '../../../../shared/model/task.ts'
 import { getSlotKey } from '../taskOrder.ts'

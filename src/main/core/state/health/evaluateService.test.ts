@@ -184,7 +184,7 @@ describe('a crash loop', () => {
     for (const [index, at] of [30, 60, 90].entries()) {
       const back = new Map([['node2', sampleNode({ id: 'node2', updatedAt: time(at) })]])
       const tasks = ends.slice(0, index + 1)
-      // The node is read a moment after its tasks.
+      // Simulate the node's update arriving one poll later than its tasks.
       exits = updateExits(exits, service, tasks, { before: tasks, history: 5, nodes })
       exits = updateExits(exits, service, tasks, { before: tasks, history: 5, nodes: back })
     }

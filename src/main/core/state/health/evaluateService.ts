@@ -38,7 +38,7 @@ export function evaluateService(
     crashLoop: counted.desired === 0 ? null : detectCrashLoop(slots, now),
   }
   const health = serviceHealthOf(
-    // Docker never updates the rollback status of a job.
+    // Treat a job's update as completed, because Docker never updates the rollback status of a job.
     isJob(service) || isUpdateOver(evaluated, tasks)
       ? { ...evaluated, update: { state: 'completed' } }
       : evaluated,
@@ -155,7 +155,7 @@ function isOverdue(slotTasks: readonly Task[], service: Service, { now }: Evalua
   )
   const attempts = lastGood < 0 ? slotTasks : slotTasks.slice(0, lastGood)
   const startedAt = Date.parse((attempts.at(-1) ?? newest).createdAt)
-  // If the last task ran for a while, the wait started when it exited.
+  // If the last task got past startup, measure how long the replica has been missing from that task's exit.
   const waitedMs = now - (attempts.length === 0 ? Date.parse(newest.since) : startedAt)
   if (newest.phase === 'pending' && newest.error !== null) return waitedMs > PLACEMENT_GRACE_MS
   if (attempts.filter(({ phase }) => phase === 'failed' || phase === 'complete').length >= MAX_START_FAILURES)

@@ -1,5 +1,5 @@
-// Computes health findings from the cluster state alone. The Overview and Services pages, "Why?", REST,
-// Prometheus and notifications all use them.
+// Computes health findings from the cluster state alone. They are shared by the UI, the REST API, Prometheus
+// metrics and notifications.
 import { majority } from '../../../../shared/swarm/majority.ts'
 import type { ClusterHealth, HealthReason } from '../../../../shared/model/cluster.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'

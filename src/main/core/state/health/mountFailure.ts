@@ -142,7 +142,7 @@ export function parseMountFailure(error: string): MountFailure | null {
   const server = unknown ?? address ?? (kind === 'cifs' ? (device.split('/')[2] ?? '') : '')
   const source =
     kind === 'nfs' ? device.slice(1) : kind === 'cifs' ? device.split('/').slice(3).join('/') : device
-  // Match the end first: the error also lists the mount options, and `timeo` or `soft` could look like a cause.
+  // Check the end of the error first. It is preceded by mount options, such as `timeo`, that could match by mistake.
   const tail = data === '' ? error : (/: ([^:]*(?:: [^:]*)?)$/s.exec(data)?.[1] ?? error)
   const possible = causes.filter(({ only = kind }) => only === kind)
   const found =

@@ -24,7 +24,7 @@ export interface ResourcePressure {
   readonly amount: number
   /** Free bytes, or 0 if not applicable. */
   readonly left: number
-  /** For a lost node: what still responds, such as SSH but not Docker. */
+  /** The diagnosis of an unreachable node, for example that SSH responds but Docker does not. */
   readonly probeResult?: string
   /** True if an unreachable node is running Docker but is no longer in a swarm. */
   readonly hasLeft?: boolean

@@ -35,7 +35,7 @@ interface Count {
 export interface Exits {
   /** The most recent exits, oldest first. Their counts include older exits. */
   readonly list: readonly Exit[]
-  /** Slots whose history was pruned before it was read, with the creation time of the oldest remaining task. */
+  /** Slots whose older tasks Docker pruned before Swarmdeck saw them, mapped to the oldest remaining task's creation time. */
   readonly cut: ReadonlyMap<string, number>
   /** Tasks that exited because Docker stopped on their node. */
   readonly byEngine: ReadonlySet<string>
@@ -54,7 +54,7 @@ export interface ExitContext {
   /** The task history limit, or -1 for unlimited. */
   readonly history: number
   readonly nodes: ReadonlyMap<string, Pick<SwarmNode, 'updatedAt'>>
-  /** The tasks of all services, to check which survived a node update. If omitted, earlier results are reused. */
+  /** Returns all tasks, to check whether an exit was part of a Docker restart. If omitted, earlier results are reused. */
   readonly present?: () => Iterable<Task>
 }
 
@@ -76,7 +76,7 @@ export function updateExits(
     cut.set(place, Math.min(...group.map((task) => Date.parse(task.createdAt))))
     isTruncated = true
   }
-  // A node may be polled after its tasks, so known exits are checked again.
+  // Recheck known exits too, because the node update that reveals a Docker restart may arrive in a later poll.
   const all = [...known.list, ...fresh]
   const [alone, stopped] = [new Set<string>(), new Set<string>()]
   for (const exit of all.filter((each) => coincidesWithNodeUpdate(each, nodes))) {

@@ -6,7 +6,7 @@ interface Obstacle {
   readonly nodes: number | null
   /** The message if this is the only obstacle. */
   readonly alone: string
-  /** With several obstacles: the singular and plural phrases that follow the node count. */
+  /** The singular and plural phrases that follow the node count if the message lists several obstacles. */
   readonly one: string
   readonly many: string
 }

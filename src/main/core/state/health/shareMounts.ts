@@ -22,7 +22,7 @@ const MAX_SHARES_PER_NODE = 50
 /** The longest that a whole check may take, including its SSH round trips. */
 export const SHARE_CHECK_TIMEOUT_MS = 25_000
 
-/** Hosts on which sudo failed. It is not retried, because that could flood the auth log or lock the account. */
+/** Hosts on which sudo failed. Retrying sudo there could flood the auth log or lock the account. */
 const hostsWithoutRoot = new WeakSet<Host>()
 
 /** Checks the node's mounted shares. Without root, only checks that the file servers' ports are open. */

@@ -92,7 +92,7 @@ const exitCauses: Readonly<Record<string, string>> = {
   137: 'killed',
   139: 'segmentation fault',
   143: 'terminated',
-  // Docker also reports this code for a container that it finds dead at startup.
+  // Docker also reports 255 for a container that it finds dead when the daemon starts.
   255: 'or its node restarted',
 }
 

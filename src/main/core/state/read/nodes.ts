@@ -36,7 +36,7 @@ export async function getNode(engine: Engine, reference: string, signal: AbortSi
 
 /**
  * The raw Docker object. GET /nodes/ID.
- * @throws as getNode
+ * @throws the same errors as getNode
  */
 export async function inspectNode(engine: Engine, reference: string, signal: AbortSignal): Promise<unknown> {
   const about = `node ${reference}`

@@ -24,7 +24,7 @@ export const noHistory: FeedHistory = { exits: () => noExits, now: Date.now }
 /** The task history limit that `docker swarm init` sets. */
 const DEFAULT_TASK_HISTORY = 5
 
-/** All services, sorted by name. Frozen, so that response validation checks each of them only once. */
+/** All services, sorted by name. The objects are frozen so that their validation results can be cached. */
 export const servicesByName = ({ services }: Pick<ClusterState, 'services'>): Service[] => sorted(services)
 
 const sorted = memoize((services: ClusterState['services']) => {
@@ -57,7 +57,7 @@ export async function getService(
 
 /**
  * The raw Docker object. GET /services/ID.
- * @throws as getService
+ * @throws the same errors as getService
  */
 export async function inspectService(
   engine: Engine,

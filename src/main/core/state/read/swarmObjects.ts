@@ -9,7 +9,7 @@ import { collectFromServices } from './rawServices.ts'
 import { parseList } from '../../docker/fieldSchemas.ts'
 import { configData, normalizeObject, objectUses } from '../records/objectRecord.ts'
 
-/** Returns a lookup by object id: the services that use the object now, and those that would after a rollback. */
+/** Returns a lookup from a secret or config ID to the services that use it now or would use it after a rollback. */
 async function readUses(
   engine: Engine,
   kind: ObjectKind,

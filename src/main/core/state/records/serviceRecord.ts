@@ -190,7 +190,7 @@ function healthCheckMs(check: z.output<typeof healthCheck> | null | undefined): 
 function modeOf(record: ServiceRecord): ServiceMode {
   const mode = record.Spec.Mode
   if (mode?.ReplicatedJob) {
-    // Docker's defaults. A total of 0 would make a job count as done without running.
+    // Apply Docker's defaults. Defaulting the total to 0 would mark the job as done before it has run.
     const concurrent = mode.ReplicatedJob.MaxConcurrent ?? 1
     return { kind: 'replicated-job', total: mode.ReplicatedJob.TotalCompletions ?? concurrent, concurrent }
   }
