@@ -4,7 +4,7 @@ import { runScript, type ScriptJob, type ScriptResult, type SwapNames } from './
 
 export const SHARE_STAGING_PREFIX = '.swarmdeck-restoring-'
 export const SHARE_BEFORE_PREFIX = '.swarmdeck-before-'
-/** Exit status: the share holds a mix of earlier and restored content, and nothing may be deleted. */
+/** Exit status if the share is left with a mix of old and restored files. In that case, nothing may be deleted. */
 export const EXIT_SWAP_INCOMPLETE = 81
 
 /** Top-level entries that belong to Swarmdeck or to the file server. They are neither moved away nor restored. */
@@ -50,7 +50,7 @@ export const shareScripts = {
   clean: [START, EXIT_IF_MIXED, 'rm -rf "./$stage"'].join('\n'),
 } as const
 
-/** The hidden folder in the share. It ends in the same random id as the staging volume. */
+/** The name of the share's hidden staging folder, which ends in the same random ID as the staging volume. */
 export const shareStagingFolder = (staging: string): string =>
   SHARE_STAGING_PREFIX + staging.slice(staging.lastIndexOf('-') + 1)
 
@@ -66,7 +66,7 @@ export function runShareScript(
     Target,
     VolumeOptions: { NoCopy: true },
   })
-  // Mounting the staging volume also keeps another process from cleaning up while the script runs.
+  // While the staging volume is mounted, another Swarmdeck process cannot remove it as a leftover.
   const mounts = [mount(target, '/share'), mount(staging, '/staging')]
   const command = [shareScripts[script], '/share', shareStagingFolder(staging), before ?? ''] as const
   return runScript(job, command, mounts, signal)

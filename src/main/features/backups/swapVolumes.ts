@@ -12,12 +12,15 @@ import { runContainer } from '../../core/containers/runContainer.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { scratchLabels, uninterruptibleLabel } from './scratchContainers.ts'
 
-/** Exit status of `repair`: the swap never started, and the volume for the earlier data is empty. */
+/** Exit status of the `repair` script if the swap never started, so the volume for the old data is still empty. */
 export const EXIT_SWAP_NOT_STARTED = 80
 
 const START = 'cd "$1" || exit 1; staged=$2/_data target=$3/_data before=${4:+$4/_data}'
 
-/** Arguments: the volumes' folder, then the staging volume, the target and the volume for the earlier data (empty for a new target). */
+/**
+ * Each script takes four arguments: Docker's volumes directory, the staging volume, the target volume, and the
+ * volume that receives the old data (an empty string if the target is new).
+ */
 export const volumeScripts = {
   probe: [START, '[ -d "$staged" ] && [ -w "$staged/.." ]'].join('\n'),
   swap: [
@@ -122,7 +125,7 @@ export interface SwapNames {
 
 const volumeRecord = z.object({ Mountpoint: text })
 
-/** No running container may use the volumes. */
+/** The caller must first stop all containers that use the volumes. */
 export async function runVolumeScript(
   job: ScriptJob,
   script: keyof typeof volumeScripts,

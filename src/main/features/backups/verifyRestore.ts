@@ -210,7 +210,7 @@ async function verifyContainer(
     await checkDataFiles(engine, { container, kind, name }, signal)
 }
 
-/** Why a container with these mounts does not read `folder` from `volume`, or null if it does. */
+/** Explains why a container with these mounts does not read `folder` from `volume`. Null if the mounts are correct. */
 export function findMountProblem(
   mounts: readonly ContainerMount[],
   { volume, folder }: Pick<VolumeUse, 'volume' | 'folder'>,

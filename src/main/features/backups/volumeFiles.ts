@@ -95,7 +95,8 @@ export async function* readArchive(
   let hasOutput = false
   if (compressor !== null) {
     const command = `docker cp ${shellQuote(`${helperId}:/${ARCHIVE_ROOT}`)} -`
-    // If the CLI fails immediately, the compressor's empty frame is never yielded, because it does not fill a chunk.
+    // Batching holds back the empty frame that the compressor writes if the Docker CLI fails immediately, so that
+    // failure yields no output.
     const packed = batchChunks(compressOnNode(compressor, command, signal))
     try {
       for await (const chunk of compressor.format === 'zstd'
@@ -138,7 +139,10 @@ async function* requestArchive(
   }
 }
 
-/** Reconnects if necessary, because paused containers must be unpaused. The next backup removes a leftover helper. */
+/**
+ * Unpauses the containers, reconnecting if necessary, and removes the helper container. If the helper is left
+ * behind, the next backup removes it.
+ */
 async function releaseVolume(
   host: Host,
   helperId: string,

@@ -5,7 +5,7 @@ import type { OldAddress } from '../../../shared/model/swarm.ts'
 
 type Addresses = Pick<OldAddress, 'told' | 'now'>
 
-/** The rule removes itself after this time, even if Swarmdeck exits. */
+/** The node removes the iptables rule after this time, even if Swarmdeck has exited. */
 export const REDIRECT_TTL_SECONDS = 900
 
 export const iptablesBinary = (address: string): string =>

@@ -51,7 +51,8 @@ export async function setAutolock(
 }
 
 /**
- * If a key is saved, the new key replaces it. The old key is retained while an unreachable manager needs it.
+ * If Swarmdeck has saved the unlock key, the new key replaces it. The old key is retained while an unreachable
+ * manager needs it.
  * Throws `engine.conflict` if autolock is off.
  */
 export async function rotateUnlockKey(
@@ -91,7 +92,7 @@ async function findReasonToKeepKey(engine: Engine, signal: AbortSignal): Promise
     const unreachable = unreachableManagers(await listNodes(engine, signal))
     return unreachable.length === 0 ? null : describeOldKeyUsers(unreachable)
   } catch {
-    // The change has already been made, and keeping an extra key is harmless.
+    // Keep the old key instead of failing: the swarm has already been updated, and an extra key is harmless.
     return 'Swarmdeck could not check whether a manager still needs it'
   }
 }
@@ -110,7 +111,7 @@ async function releaseKey(
   return null
 }
 
-/** The change has already been made, so a failure to save the key is only a warning. */
+/** The swarm has already been updated, so a failure to save the unlock key is only a warning. */
 async function saveKey(
   engine: Engine,
   unlockKeys: ClusterTools['unlockKeys'],

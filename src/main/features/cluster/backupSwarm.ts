@@ -13,7 +13,7 @@ import type { ClusterTools } from './clusterTools.ts'
 
 export type BackupAction = ActionOf<'swarm.backup'>
 
-/** Throws the errors of `assertCanBackUp` and `assertNoBackupRunning`. Only the steps change the node. */
+/** Throws the errors of `assertCanBackUp` and `assertNoBackupRunning`. The node is unchanged until the steps run. */
 export async function backUp(
   engine: Engine,
   action: BackupAction,

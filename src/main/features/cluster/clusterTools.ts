@@ -10,8 +10,8 @@ export interface ClusterTools extends ActionTools {
   /** Finds another manager that sees a leader. Takes up to 15 seconds. */
   findManagerWithLeader(engine: Engine, signal: AbortSignal): Promise<string | null>
   /**
-   * Other saved connections that last pointed to this swarm id, which two swarms can share after a restore. `engine` is null if
-   * disconnected.
+   * Other saved connections whose last known swarm ID is `swarmId`. After a restore, two swarms can have the same ID.
+   * `engine` is null for a connection that is not open.
    */
   otherConnections(swarmId: string): ReadonlyArray<{ readonly name: string; readonly engine: Engine | null }>
 }

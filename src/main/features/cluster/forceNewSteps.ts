@@ -25,7 +25,7 @@ import type { SurvivingManager } from './survivingManager.ts'
 /** Without quorum, Docker takes about 30 s to respond at all. */
 const START_TIMEOUT_MS = 3 * 60_000
 
-/** Keeps the previous listen and advertise addresses unless another one is requested. */
+/** Keeps the previous listen and advertise addresses unless a different address is requested. */
 export function addressesOf(
   { standing, machine }: Pick<SurvivingManager, 'standing' | 'machine'>,
   requested: string | undefined,
@@ -86,7 +86,8 @@ export function forceNewSteps(
     async *run(tools, signal) {
       const engine = (each: AbortSignal) => tools.engine(each)
       if (isPrepared) {
-        // Commit first. Once the node is the leader, Swarm encrypts the key, and a rollback must not restore the old one.
+        // Commit the job first. Once the node is the leader, Swarm encrypts the node key again, and a rollback must not
+        // restore the old key file.
         const committed = yield* job.commit(signal)
         if (committed.kind === 'running') {
           isPrepared = false

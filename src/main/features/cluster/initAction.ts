@@ -8,7 +8,7 @@ import { alreadyInSwarmError } from './joinAction.ts'
 
 export type InitAction = ActionOf<'swarm.init'>
 
-/** Does not return the autolock key, which is requested separately. Throws `swarm.already`. */
+/** The result omits the unlock key, which clients request separately. Throws `swarm.already`. */
 export async function createSwarm(
   engine: Engine,
   action: InitAction,

@@ -118,7 +118,7 @@ export async function* waitForJoin(
       result = evaluateJoin(await readMembership(engine, signal), managers, isTimedOut)
     } catch (error) {
       if (signal.aborted) break
-      // Docker keeps trying even while the connection is down.
+      // Keep waiting, because Docker continues the join even while Swarmdeck is disconnected.
       if (isTimedOut) throw error
       result = { kind: 'waiting', detail: 'Docker is not responding' }
     }

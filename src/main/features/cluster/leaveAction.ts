@@ -35,7 +35,7 @@ export const losesQuorum = (impact: LeaveImpact): boolean => impact.kind === 'ma
 export const requiresTypedName = (impact: LeaveImpact): boolean =>
   impact.kind === 'swarm' || impact.kind === 'unknown' || losesQuorum(impact)
 
-/** A manager that leaves without being demoted still counts toward the total. */
+/** A manager that leaves without being demoted still counts toward the total number of managers. */
 export async function readLeaveImpact(
   engine: Engine,
   membership: SwarmMembership,
@@ -62,8 +62,9 @@ export function computeLeaveImpact(nodes: readonly SwarmNode[], leaving: string 
 }
 
 /**
- * The swarm keeps listing the node as down. Throws `swarm.none`, and without `force`, `swarm.lastManager`,
- * `swarm.quorumAtRisk` or `swarm.locked`. UI callers get `input.invalid` if a required name was not typed.
+ * After the node leaves, the swarm still lists it as down. Throws `swarm.none`. Without `force`, also throws
+ * `swarm.lastManager`, `swarm.quorumAtRisk` or `swarm.locked`. UI callers get `input.invalid` if the user had to
+ * type a name to confirm and did not.
  */
 export async function runLeave(
   engine: Engine,
@@ -80,7 +81,8 @@ export async function runLeave(
   if (membership.state === 'inactive') throw notInSwarmError(membership)
   const impact = await readLeaveImpact(engine, membership, signal)
   if (!action.force) assertSafeToLeave(membership, impact)
-  // For REST callers, `force` is enough. For the UI, check again, since the impact may differ from the preview.
+  // REST callers need only `force`. UI callers must also type a name to confirm. That is checked here, because the
+  // impact may have changed since the preview.
   if (requiresTypedName(impact) && caller.via !== 'rest')
     assertNameTyped(membership, impact, action, connection.name)
   await leaveWithTimeout(engine, action.force, membership, signal)

@@ -189,7 +189,8 @@ export const describeTestRestore = (name: string, reportedBy: string): string[] 
 
 /**
  * Restoring on another server does not update the manager's address in the Raft state. A joining manager is
- * sent to the old address, which loses quorum. Only demoting and promoting the manager updates it.
+ * sent to the old address, and the swarm loses quorum. The address is updated only if the restored manager is
+ * demoted and promoted again.
  * @param known the address in the Raft state
  * @returns no lines if the addresses match
  */

@@ -24,7 +24,7 @@ interface OverlayRepairOptions {
 const REJOIN_TIMEOUT_MS = 3 * 60_000
 const RESTART_TIMEOUT_MS = 10 * 60_000
 
-/** `pendingMessage` returns null unless Docker may still be down. */
+/** `pendingMessage` returns a message if Docker may still be stopped, and null otherwise. */
 export function createOverlayRepair({ name, host, stopped, mayStop }: OverlayRepairOptions): {
   readonly step: Step
   readonly pendingMessage: () => string | null

@@ -89,6 +89,6 @@ export async function changeSwarm(
   }
 }
 
-/** Pass this to `changeSwarm` to request only a rotation. */
+/** Pass this to `changeSwarm` to rotate a join token or the unlock key without changing the spec. */
 export const unchanged = ({ Spec }: RawSwarm): RawSwarmSpec => Spec
 export const isAutolocked = ({ Spec }: RawSwarm): boolean => Spec.EncryptionConfig?.AutoLockManagers ?? false

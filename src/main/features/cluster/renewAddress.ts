@@ -1,4 +1,4 @@
-// Updates a manager's address in the Raft state, which keeps the old one after a restore on another server.
+// Updates a manager's address in the Raft state. After a restore on another server, Raft still has the old address.
 import { AppError } from '../../../shared/errors.ts'
 import type { StepTools, AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
@@ -30,7 +30,7 @@ import {
 import { type RenewContext, readRenewContext, type RenewAction } from './renewAddressContext.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
-/** Only the steps make changes. Throws the errors of `readRenewContext`. */
+/** Changes nothing until the steps run. Throws the errors of `readRenewContext`. */
 export async function renewAddress(
   engine: Engine,
   action: RenewAction,
@@ -129,7 +129,8 @@ export function commandsOf({ old, helper, isTemporary }: RenewContext): string[]
 }
 
 // Docker records a manager's new address when another manager demotes and promotes it. If there is no other
-// manager, a worker is promoted temporarily and reaches the first through a redirect from the old address.
+// manager, a worker is promoted temporarily, and an iptables rule on that worker redirects the old address to the
+// new address.
 
 /** Docker may reject a role change while it is still committing the previous one. */
 const ROLE_RETRY_MS = 45_000
@@ -277,7 +278,7 @@ async function* changeRole(
   let refusedAt: number | null = null
   for (;;) {
     try {
-      // Force it: the earlier steps ensured that another manager exists, and Docker has its own quorum check.
+      // Force the role change: earlier steps ensured that another manager exists, and Docker has its own quorum check.
       const requested = yield* changeRoleWithRetry(tools, node, role, true, signal)
       if (requested === null) return { state: 'stopped' }
       break

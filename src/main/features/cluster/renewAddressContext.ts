@@ -23,7 +23,7 @@ export interface RenewContext {
   readonly isTemporary: boolean
 }
 
-/** Shows only the first reason, because they are usually the same. */
+/** Shows only the first failure, because all nodes usually fail for the same reason. */
 const summarizeFailures = ([first = '', ...more]: readonly string[]): string =>
   more.length === 0 ? first : `${first} ${more.length} more also failed.`
 

@@ -147,7 +147,7 @@ async function expiryConsequences(
   signal: AbortSignal,
 ): Promise<Consequence[]> {
   const pem = await readArchiveCertificate(backups.read(id, signal)).catch((error: unknown) => {
-    // The first restore step reports an invalid archive.
+    // Ignore an invalid archive here, because the first restore step reports it.
     if (error instanceof AppError) throw error
     return ''
   })

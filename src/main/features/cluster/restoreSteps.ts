@@ -40,7 +40,7 @@ interface CheckResult {
   readonly machine: RaftMachine
   readonly service: EngineService
   readonly advertise: string
-  /** The connection that reports the original swarm as running, which makes this a test restore. Usually null. */
+  /** The name of a connection on which the backed-up swarm is still running. If not null, this is a test restore. */
   readonly runningSwarmSource: string | null
 }
 
@@ -69,7 +69,7 @@ export function restoreSteps(
   const previousStateFolder = `swarm.before-restore-${new Date().toISOString().replaceAll(/[-:]|\.\d+/g, '')}`
   let checkResult: CheckResult | null = null
   let adapted: AdaptedState | null = null
-  /** True while the backup is in place of the previous state. */
+  /** True while the node's swarm directory holds the backup instead of the previous state. */
   let replaced = false
   let isLeader = false
   const getCheckResult = (): CheckResult => {

@@ -1,5 +1,6 @@
 // Checks whether a backup's swarm is still running. If so, restoring on a spare server is a test restore.
-// Restoring on one of its managers would break it, because the others would keep talking to that address.
+// Restoring on one of its managers would break the running swarm, because the other managers would keep contacting
+// that address.
 import { AppError } from '../../../shared/errors.ts'
 import type { Backup } from '../../../shared/model/swarm.ts'
 import type { Engine } from '../../core/docker/engine.ts'

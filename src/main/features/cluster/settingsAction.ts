@@ -26,7 +26,7 @@ export async function changeSettings(
     signal,
   )
   const previous = settingsOf(before.Spec)
-  // Read again, because Docker fills in the root certificate of an external CA that has none.
+  // Read the settings again, because Docker adds a root certificate to any external CA that was given without one.
   const current = settingsOf((await readSwarm(engine, signal)).Spec)
   const changed = changedSettings(previous, current)
   return {

@@ -43,7 +43,7 @@ export async function readSurvivor(
   const standing = await readMembership(engine, signal)
   const { name, state, manager } = standing
   if (state === 'inactive') throw new AppError('swarm.none', `${name} is not part of a swarm.`)
-  // A node with an expired certificate does not report its role, so that is read from disk below.
+  // A node with an expired certificate does not report its role, so the role is read from disk below.
   const mayBeManager = manager || state === 'locked' || state === 'error'
   if (!mayBeManager) throw notManagerError(name)
   const [leads, other] = await Promise.all([

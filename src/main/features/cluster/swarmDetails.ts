@@ -53,8 +53,9 @@ export async function joinTokenOf(engine: Engine, role: JoinRole, signal: AbortS
 }
 
 /**
- * Prefers this manager's advertised address, then any known manager's. `docker swarm join-token` uses the Raft
- * address instead, which is stale after a restore on another server. That case is returned as `old`.
+ * Returns the address that this manager advertises, or else the address of any known manager. `docker swarm
+ * join-token` uses the address in the Raft state, which is stale after a restore on another server. `old`
+ * describes such a stale address.
  */
 async function readJoinAddress(
   engine: Engine,

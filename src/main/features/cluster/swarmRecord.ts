@@ -56,7 +56,7 @@ export function maskToken(token: string): string {
 
 const firstCertificate = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/
 
-/** TLSInfo.TrustRoot can contain several certificates during a rotation. The first is the signing one. */
+/** TLSInfo.TrustRoot can contain several certificates during a rotation. The first is the signing certificate. */
 export function rootCertificate(pem: string): Pick<SwarmDetails['ca'], 'validUntil' | 'fingerprint'> {
   try {
     const certificate = new X509Certificate(firstCertificate.exec(pem)?.[0] ?? '')

@@ -45,8 +45,8 @@ interface SettingsChange {
 }
 
 /**
- * With `from`, applies only the differences between it and `settings`, which preserves concurrent changes.
- * Throws `engine.conflict` if both sides changed a setting. Without `from`, replaces all settings.
+ * If `from` is given, applies only the differences between `from` and `settings`, which preserves concurrent
+ * changes. Throws `engine.conflict` if someone else changed the same setting. Without `from`, replaces all settings.
  */
 export function mergedSettings(current: SwarmSettings, { settings, from }: SettingsChange): SwarmSettings {
   const merge = <K extends keyof SwarmSettings>(key: K): SwarmSettings[K] => {

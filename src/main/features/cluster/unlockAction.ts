@@ -108,7 +108,7 @@ export async function sendKey(
     } catch (error) {
       if (error instanceof AppError && error.code === 'swarm.unlockKeyWrong')
         await pause(WRONG_KEY_DELAY_MS, signal)
-      // Docker may still be processing a previous wrong key, in which case the failure says nothing about this one.
+      // Retry if Docker is busy. It may still be processing an earlier wrong key, so the current key may be correct.
       if (!isBusy(error) || Date.now() > deadline || signal.aborted) throw error
       await pause(RETRY_DELAY_MS, signal)
       if ((await readLockState(engine, signal)) === 'open') return { isSettled: true, error: null }
@@ -189,7 +189,7 @@ function toUnlockError(error: unknown, saved: boolean): AppError {
   return toSwarmError(error, 'the swarm')
 }
 
-/** Succeeds even if no leader appears in time, because the node is still unlocked. */
+/** Succeeds even if no leader is elected in time, because the unlock itself worked. */
 async function* waitForLeader(
   tools: Pick<StepTools, 'engine'>,
   attempt: Readonly<UnlockAttempt>,

@@ -137,7 +137,7 @@ async function planAdd(action: AddDatabase, context: ActionContext) {
     } catch (error) {
       if (signal.aborted || !(error instanceof AppError)) throw error
       connectionError = error.message
-      // The name cannot be checked on an unreachable node, so make it unique.
+      // The volumes of an unreachable node cannot be listed, so add a suffix to avoid reusing an existing volume.
       volume = `${volume}-${app.Version.Index}`
     }
   else if (node.hostname !== retained.data.node)
@@ -297,7 +297,7 @@ export const add = defineAction<'database.add'>({
         yield { detail: `Pulling ${withoutDigest(image)}`, log: warnings }
         const outcome = yield* waitUntilRunning(database, stepTools, signal)
         isRunning = outcome.state === 'done'
-        // Clear the secret's labels, because the service now records where the data is.
+        // The secret's labels recorded the location of the retained data. Clear them now that the service records it.
         if (isRunning && retained !== null)
           await labelObject(
             engine,

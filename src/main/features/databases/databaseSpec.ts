@@ -24,7 +24,7 @@ import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { serverConfigs } from './serverConfigs.ts'
 
 const SECOND_NS = 1e9
-/** PostgreSQL's parallel queries need more than Docker's 64 MiB, and a service has no `shm_size`. */
+/** PostgreSQL's parallel queries need more than the default 64 MiB of /dev/shm, and services do not support `shm_size`. */
 const SHARED_MEMORY = { type: 'tmpfs', target: '/dev/shm', sizeBytes: 256 * 2 ** 20 }
 
 export const layoutOf = (engine: DatabaseEngine, image: string) =>
@@ -109,7 +109,7 @@ export const withDatabase = (spec: RawSpec, record: DatabaseRecord): RawSpec => 
   Labels: { ...labelsOf(spec), ...databaseLabel(record) },
 })
 
-/** Mounts the volume where the image expects it, and pins the service to its node. The caller sets the image. */
+/** Mounts the volume at the image's data path and pins the service to the volume's node. The caller sets the image. */
 export function withData(
   spec: RawSpec,
   { record, image, volume, node }: Omit<NewDatabase, 'name'>,

@@ -112,7 +112,7 @@ export const tasksOf = (engine: Engine, services: readonly string[], signal: Abo
       )
 
 export interface RunningContainer {
-  /** The engine of the container's node. */
+  /** The Docker client for the node that runs the container. */
   readonly engine: Engine
   readonly container: string
 }

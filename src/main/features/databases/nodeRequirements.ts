@@ -40,7 +40,7 @@ export function mongoWarnings(
   const major = parseInt(majorOf('mongodb', image) ?? '', 10)
   const version = /^\d+\.\d+(?:\.\d+)?/.exec(kernel)?.[0] ?? '0'
   const isIncompatible = major >= 8 && byName(version, '6.19') >= 0
-  // Linux 7.0.14 fixes the incompatibility, but some MongoDB releases still refuse to start on it.
+  // Linux 7.0.14 fixes a kernel incompatibility with MongoDB, but some MongoDB releases still refuse to start on it.
   const isKnownToFail = byName(version, '7.0.14') < 0
   const fallback = engines.mongodb.tags.find((tag) => tag.startsWith('7.')) ?? '7.0'
   const cpuNotice = /^(?:arm|aarch)/.test(architecture)

@@ -39,7 +39,7 @@ export const prune = defineAction<'database.prune'>({
     const found = await findDatabase(action.service, context)
     const { name, service, state } = found
     const data = findOtherVersionData(found, volume)
-    // If the node has left the swarm, the volume is only removed from the record.
+    // If the node has left the swarm, the volume cannot be deleted and is only removed from the database's record.
     const nodes = [...state.nodes.values()].some(({ hostname }) => hostname === data.node)
       ? [findDataNode(data, state)]
       : []

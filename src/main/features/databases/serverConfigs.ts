@@ -10,9 +10,12 @@ export interface ServerConfig {
   readonly args?: (passwordPath: string) => string[]
   /** The volume's mount path, and the variables that point the server to it. */
   readonly layout: (major: string) => { readonly folder: string; readonly env?: Record<string, string> }
-  /** The health check command. Connects over TCP, so it fails during initialization. Ignores a wrong password. */
+  /**
+   * The health check command. It connects over TCP, so it fails while the database is initializing. It passes even if
+   * the password is wrong.
+   */
   readonly check: (passwordPath: string) => string
-  /** Runs in the upgraded server after the load. Fails unless the app's credentials work. */
+  /** A command that runs in the upgraded server after the dump is loaded. Fails unless the app's credentials work. */
   readonly afterLoad: (passwordPath: string) => string
 }
 
@@ -55,7 +58,7 @@ export const serverConfigs: Readonly<Record<DatabaseEngine, ServerConfig>> = {
   redis: {
     kind: 'redis',
     env: () => ({}),
-    // Redis cannot read its password from a file. The image's entrypoint drops root privileges.
+    // Redis cannot read its password from a file, so a shell passes it in. The image's entrypoint drops root privileges.
     args: (passwordPath) => [
       'sh',
       '-c',

@@ -81,7 +81,7 @@ export async function contextFromFolder(
       const isSkipped = isExcluded(path)
       // Enter an ignored folder if a `!` rule could match something inside it.
       const shouldVisit = !isSkipped || (each.isDirectory() && hasExceptions)
-      // Ignored paths often belong to a container's user and cannot be read.
+      // Skip ignored paths that are unreadable. They are often owned by the user that a container runs as.
       const isUnreadable =
         shouldVisit && ignores(path) && !each.isSymbolicLink() && !(await canRead(fullPath, each))
       if (isSkipped || isUnreadable) ignored++

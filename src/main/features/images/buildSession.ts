@@ -19,7 +19,7 @@ export interface BuildSession {
 }
 
 /**
- * BuildKit needs a session to pull from any registry that uses tokens, even anonymous ones.
+ * BuildKit needs a session to pull from any registry with token authentication, even anonymously.
  * Returns null if Docker does not support the deprecated POST /session.
  */
 export async function openBuildSession(

@@ -77,7 +77,7 @@ async function cleanNode(
       try {
         removed.push({ ...item, bytes: await remove(engine, item, signal) })
       } catch (error) {
-        // The object has come into use since it was planned, so keep it.
+        // Keep the object if it has come into use since the cleanup was planned.
         if (!(error instanceof AppError) || !['engine.conflict', 'volume.inUse'].includes(error.code))
           throw error
         keptNames.push(item.name)

@@ -57,7 +57,7 @@ const service = (current: string, previous: string | null = null) => ({
 })
 const pulled = (letter: string, of: string): EngineImage => image(letter, [], [`shop/web@${digest(of)}`])
 
-/** Lists what needs the image on a node that has only this image. */
+/** Lists the services and containers that need the image, on a node that has no other images. */
 const needs = (
   one: EngineImage,
   usage: Partial<ImageUsageContext>,
@@ -140,7 +140,7 @@ describe('an image is needed', () => {
   it('by running or created containers, and by starting tasks', () => {
     const one = pulled('a', '1')
     expect(needs(one, {}, { containers: [container()] })).toEqual(['running web'])
-    // The containerd store gives the container another id.
+    // With the containerd store, a container can report a different image ID than the image itself.
     expect(needs(one, {}, { containers: [container({ imageId: digest('f') })] })).toEqual(['running web'])
     const tool = container({ service: null, name: 'tool', running: false })
     expect(needs(one, {}, { containers: [tool] })).toEqual(['running tool'])

@@ -28,7 +28,7 @@ export interface NodeResult {
   readonly answer: NodeContents
 }
 
-/** Limits the response size. Each node gets an equal share of this many service entries per image. */
+/** Maximum services listed per image, divided equally among the nodes. Limits the response size. */
 const MAX_LISTED_SERVICES = 5_000
 const MIN_LISTED_SERVICES_PER_NODE = 10
 
@@ -52,7 +52,7 @@ export function groupImages(
   for (const { image, seenAt } of context.uses) lastUseByImage.add(image, seenAt)
   const limit = Math.max(MIN_LISTED_SERVICES_PER_NODE, Math.floor(MAX_LISTED_SERVICES / found.length))
   const cache = new Map<string, { readonly needs: readonly ImageNeed[]; readonly seenAt: string | null }>()
-  /** Cached, because an image's use by services is the same on every node. */
+  /** Cached, because the services that need an image are the same on every node. */
   const getSwarmUsage = (image: EngineImage) => {
     const key = [image.id, ...image.tags, ...image.digests].join(' ')
     const usage = cache.get(key) ?? {

@@ -50,11 +50,14 @@ const DAY_MS = 24 * 3_600_000
 /** Retry delay for temporary failures, such as an outage or a rate limit. */
 const RETRY_AFTER_MS = 10 * 60_000
 const CONCURRENCY = 4
-/** How much older a newer version's build may be. Maintained older versions are often rebuilt more recently. */
+/**
+ * A higher version is not suggested if it was built more than this long before the current version. Some gap is
+ * normal, because older versions that are still maintained keep being rebuilt.
+ */
 const MAX_BUILD_AGE_GAP_MS = 365 * DAY_MS
 const MAX_MAJOR_CHECKS = 3
 
-/** Yields cached results first, then again after each lookup. Skips images without a tag. */
+/** Yields the cached results first, then updated results after each lookup. Skips images without a tag. */
 export async function* findNewerTags(
   { store, registry, login, now = Date.now }: NewerTagDeps,
   images: readonly string[],

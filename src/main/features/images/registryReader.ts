@@ -102,7 +102,7 @@ export function createRegistryReader(fetchFn: typeof fetch = fetch): RegistryRea
         const next = /<([^>]+)>;\s*rel="?next"?/.exec(response.headers.get('link') ?? '')?.[1]
         if (next === undefined) return found
         const nextUrl = new URL(next, url)
-        // Never follow a link to another origin, which would receive the credentials.
+        // Never follow a pagination link to another origin, which would receive the credentials.
         if (nextUrl.origin !== url.origin || nextUrl.href === url.href) break
         url = nextUrl
       }

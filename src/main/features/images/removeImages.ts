@@ -108,7 +108,7 @@ export async function previewRemoval(
   }
 }
 
-/** One line per image and reason, listing all of its nodes. */
+/** Explains why images are kept: one line for each combination of image and reason, with the affected nodes. */
 function keptImages(plans: readonly SpacePlan[]): Consequence[] {
   const all = plans.flatMap(({ hostname, stays }) => stays.map(({ name, why }) => ({ name, why, hostname })))
   return [...Map.groupBy(all, ({ name, why }) => `${name} ${why}`).values()].flatMap((group) => {

@@ -42,7 +42,7 @@ const ROUND_WAIT_RATIO = 0.3
 const LATE_BATCH_RATIO = 0.1
 /** Without watchers, a round waits this long for slow nodes. */
 const BACKGROUND_WAIT_MS = 20_000
-/** Readers stay open after the last watcher leaves, so that page navigation does not reopen them. */
+/** How many rounds the node readers stay open after the last client stops watching, so that the next page can reuse them. */
 const LINGER_ROUNDS = 6
 const MAX_PARALLEL_CONNECTS = 12
 /** Reads are staggered, because parsing all responses at once would block the event loop. */
@@ -150,7 +150,7 @@ export class ClusterCollector {
       const intervalMs = this.#watchers > 0 ? watchedIntervalMs : BACKGROUND_INTERVAL_MS
       const remainingMs = (ms: number): number => Math.max(0, startedAt + ms - performance.now())
       if (state !== null) await this.#pulse.wait(remainingMs(intervalMs), signal)
-      // Each opened page requests a round, which takes seconds in a large cluster, so enforce a minimum interval.
+      // Enforce a minimum interval: opening a page triggers a read of all nodes, which takes seconds in a large cluster.
       await pause(remainingMs(watchedIntervalMs - WATCHED_INTERVAL_MS + SECOND_READ_DELAY_MS), signal)
     }
   }
@@ -192,7 +192,7 @@ export class ClusterCollector {
     const intervalMs = this.#latest === null ? WATCHED_INTERVAL_MS : getIntervalMs(state)
     const done = new AbortController()
     const waitSignal = AbortSignal.any([signal, done.signal])
-    // A new watcher ends the long background wait.
+    // Stop waiting for slow nodes as soon as a client starts watching.
     await Promise.race([
       all,
       isOnTime

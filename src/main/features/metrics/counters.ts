@@ -30,7 +30,7 @@ export interface TaskCounters {
   /** When this container was read, in seconds. Differs from `Reading.clock` if containers are read sequentially. */
   readonly clock: number
   readonly cpuSeconds: number | null
-  /** Throttled CPU periods out of all periods in which the container ran. */
+  /** The number of throttled CPU periods, and the total number of periods in which the container ran. */
   readonly throttled: TimeUsage | null
   readonly memoryUsed: number | null
   readonly memoryLimit: number | null
@@ -42,7 +42,7 @@ export interface TaskCounters {
 }
 
 export interface Reading {
-  /** Unix time in milliseconds by the local clock, because node clocks differ. */
+  /** Epoch milliseconds on this computer's clock, because the clocks of the nodes may disagree. */
   readonly at: number
   /** Seconds on a monotonic clock, for computing rates. */
   readonly clock: number

@@ -1,4 +1,4 @@
-// Fallback for nodes without shell access. Docker's stats API covers containers, but almost nothing of the host.
+// Fallback for nodes without shell access. Docker's stats API has container metrics, but almost no host metrics.
 import { z } from 'zod'
 import type { AppError } from '../../../shared/errors.ts'
 import { requestJson } from '../../core/docker/readRequests.ts'

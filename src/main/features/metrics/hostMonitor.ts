@@ -1,4 +1,4 @@
-// Checks the nodes' hosts: clocks and certificates once an hour, and SSH and Docker if a node is not ready.
+// Checks each node's clock and certificate once an hour. If a node is not ready, checks whether SSH and Docker respond.
 import type { NodeMachine } from '../../../shared/model/nodeLink.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Host } from '../../core/hosts/host.ts'
@@ -102,7 +102,7 @@ function checkCertificate(id: string, { certificate }: HostCheck, now: number): 
   return [{ kind: 'certificateEnds', id, amount: Math.floor((until - now) / DAY_MS), left: 0 }]
 }
 
-/** Nodes are compared with the median, because this computer's clock may be the wrong one. */
+/** Each node's clock is compared with the median of all node clocks, because this computer's clock may be wrong. */
 function median(values: readonly number[]): number {
   return values.toSorted((one, other) => one - other)[Math.floor((values.length - 1) / 2)] ?? 0
 }

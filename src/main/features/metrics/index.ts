@@ -39,7 +39,7 @@ export function createMetricsFeature(
     history,
     setPressures: (id, pressures) => clusters.setPressures(id, pressures),
   })
-  /** The clusters to monitor in the background: they have reached a swarm and the user has not disconnected them. */
+  /** The connections to monitor in the background. Skips any that never connected to a swarm or that the user disconnected. */
   const watched = (): Set<string> => {
     const ids = clusters.all().map(({ id }) => id)
     return selectClusters(

@@ -118,7 +118,7 @@ describe.skipIf(!hasLab)('metrics on the lab', () => {
         return Math.abs(cpu - 1) < 0.05 && Math.abs(memory - 1) < 0.05 ? [] : { node, cpu, memory }
       })
     const seen = await collectUntil((_, samples) => {
-      // Alternate with Swarmdeck's samples, so that both see the same load.
+      // Run `docker stats` between Swarmdeck's samples, so that both measure the same load.
       for (const node of nodes) {
         const output = dockerOn(node, 'stats', '--no-stream', '--format={{.Name}} {{.CPUPerc}} {{.MemUsage}}')
         stats

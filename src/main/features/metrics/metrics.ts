@@ -105,7 +105,7 @@ export class Metrics {
     return this.#collectors.get(connectionId)?.latest ?? null
   }
 
-  /** The last measurement, even if collection has stopped. Null if there never was one. */
+  /** Uses the last measurement, even if collection has stopped. Null if no disk was ever measured. */
   fullestDisk(connectionId: string): FullestDisk | null {
     const metrics = this.latest(connectionId)
     const state = metrics === null ? null : this.#deps.currentState(connectionId)
@@ -160,7 +160,7 @@ export class Metrics {
       names,
       audit: audit.list({ connectionId, limit: MAX_ENTRIES }),
       events: activity.list(connectionId, {
-        // A stack's events carry the names of its services.
+        // Do not filter by name for a stack, because its events are recorded under the names of its services.
         name: requested.kind === 'stack' ? undefined : names[0],
         since,
         limit: MAX_ENTRIES,
@@ -183,7 +183,7 @@ export class Metrics {
     }
   }
 
-  /** Like `history`, but without limits, markers and exits. */
+  /** Like `history`, but without the resource limits, change markers and task exits. */
   async charts(
     connectionId: string,
     requested: MetricsSubject,
@@ -213,7 +213,7 @@ export class Metrics {
     return buildCharts(await history.read(connectionId, subject, range), subject, cores)
   }
 
-  /** Imports the demo engine's simulated history once. Readers must await it first. */
+  /** Imports the demo engine's simulated history once. Await the result before reading the history. */
   #loadDemoHistory(connectionId: string, host: Host): Promise<void> {
     const known = this.#demoLoads.get(connectionId)
     if (known !== undefined) return known
@@ -346,7 +346,7 @@ const scaleOrNull = (amount: number | undefined, unit = 1): number | null => (am
 
 interface ResolvedSubject {
   readonly subject: Subject
-  /** The subject's names in the audit log. */
+  /** The names under which the node, service or stack appears in the audit log. */
   readonly names: readonly string[]
   readonly service: Service | null
   readonly cores: number

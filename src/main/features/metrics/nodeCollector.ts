@@ -11,7 +11,7 @@ const MAX_BACKOFF_MS = 60_000
 /** Rates over a shorter interval are too noisy. */
 const MIN_INTERVAL_MS = 900
 const READ_TIMEOUT_MS = 60_000
-/** Connecting may require logins on several jump hosts. */
+/** Long, because connecting may require authenticating to several jump hosts. */
 const OPEN_TIMEOUT_MS = 60_000
 
 export class NodeCollector {

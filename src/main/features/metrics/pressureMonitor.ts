@@ -52,7 +52,7 @@ export class PressureMonitor {
     }
     const worst = { memoryNearLimit: new Map<string, number>(), throttled: new Map<string, number>() }
     const trackMax = (kind: keyof typeof worst, id: string, amount: number): void => {
-      // Most tasks are far below the threshold.
+      // Return early for speed, because most tasks are far below the threshold.
       if (amount < rules[kind].clearBelow) return
       worst[kind].set(id, Math.max(amount, worst[kind].get(id) ?? 0))
     }

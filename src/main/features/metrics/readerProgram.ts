@@ -129,7 +129,8 @@ const packed = program.trim().replaceAll(/\n\s*/g, '\n')
 
 /**
  * The shell script that starts the program. It first prints the hostname and kernel version.
- * It counts the network interfaces that have a device. If none has, as in a container, it counts eth* and en*.
+ * Network traffic is summed over the interfaces that are backed by a device. If there are none, as in a container,
+ * the eth* and en* interfaces are used.
  * @param rootDir Docker's data root
  */
 export const readerScript = (rootDir: string): string => `

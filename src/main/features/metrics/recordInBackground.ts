@@ -18,8 +18,8 @@ export interface BackgroundRecordingDeps {
 /** How often the clusters to record are selected. The first selection also waits this long, to keep startup fast. */
 const CHOOSE_INTERVAL_MS = 60_000
 /**
- * Each node needs an open connection, often through a shared jump host. Recently viewed clusters have
- * priority. Clusters over the limit are recorded only while they are watched.
+ * Limits background recording, because each node needs an open connection, often through a shared jump host. Recently
+ * viewed clusters have priority. The remaining clusters are recorded only while a client watches their metrics.
  */
 export const MAX_BACKGROUND_NODES = 60
 
@@ -45,8 +45,8 @@ export function recordInBackground(deps: BackgroundRecordingDeps): () => void {
 }
 
 /**
- * Selects the first cluster regardless of size, then as many others as fit.
- * @param sizeOf the node count
+ * Selects the first cluster regardless of its size, then as many others as fit within the node limit.
+ * @param sizeOf returns a cluster's node count
  */
 export function selectClusters(
   connectionIds: readonly string[],

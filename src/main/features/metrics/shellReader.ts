@@ -32,7 +32,7 @@ export async function openShellReader(host: Host, signal: AbortSignal): Promise<
   const session = new ScriptSession(shell, readerScript((isUp && info.DockerRootDir) || '/var/lib/docker'))
   try {
     const [, name, kernel] = (await session.readLine(signal)).split(' ')
-    // The socket may lead to another host or a VM, which this shell's /proc does not describe.
+    // The Docker socket may belong to another host or a VM. This shell would then report metrics of the wrong machine.
     if (isUp && (name !== info.Name || kernel !== info.KernelVersion))
       throw new AppError(
         'nodeLink.otherMachine',
@@ -57,7 +57,7 @@ async function infoOf(host: Host, signal: AbortSignal): Promise<z.infer<typeof i
 class ShellReader implements Reader {
   readonly #session: ScriptSession
   readonly #host: Host
-  /** The script's number for each container id. */
+  /** Maps each container ID to the short number that identifies the container in the reader script. */
   readonly #numbers = new Map<string, number>()
   /** `never` if the script could not locate the containers' cgroups, in which case Docker's stats API is used. */
   #hasLocatedCgroups: boolean | 'never' = false

@@ -38,7 +38,7 @@ export function checkNetwork(action: CreateNetworkAction, existing: readonly Net
   if (problem !== undefined) throw new AppError('input.invalid', problem.message, { field: problem.field })
 }
 
-/** Sends the same request as `docker network create`. Errors: see `checkNetwork`, plus Docker's own. */
+/** Sends the same request as `docker network create`. Errors: see `checkNetwork`, plus Docker API errors. */
 export async function createNetwork(
   engine: Engine,
   action: CreateNetworkAction,

@@ -42,7 +42,7 @@ export async function changeRole(
     return { ...common, follow: { kind: 'nothing', detail: `${hostname} is already a ${role}` }, undo: null }
   }
   if (role === 'worker') {
-    // Check before the wait too, so that an unsafe demotion fails immediately.
+    // Check the quorum before waiting as well as after, so that an unsafe demotion fails immediately.
     await guardDemotion(engine, node, force, signal)
     await waitForManagers(engine, id, signal)
     await guardDemotion(engine, node, force, signal)
@@ -52,7 +52,7 @@ export async function changeRole(
   return {
     ...common,
     follow: { kind: 'roleSettles', nodeId: id, role, connected },
-    // Once the connected node is a worker, it cannot handle the request to promote it again.
+    // Offer no undo for demoting the connected node, because a worker cannot handle the request to promote it again.
     undo:
       connected && role === 'worker'
         ? null

@@ -4,7 +4,7 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
 import type { DrainPlan, ServiceMove } from './drainPlan.ts'
 
-/** @param scaleUpFirst null for a removal, which has no such option and lists the local volumes itself */
+/** @param scaleUpFirst null for a node removal, which has no scale-up option and lists local volumes in its own preview */
 export function describeDrain(
   { hostname }: SwarmNode,
   plan: DrainPlan,

@@ -26,8 +26,8 @@ import { waitForOtherNodesStep } from './waitForOtherNodes.ts'
 import { createTemporaryScaleUp } from './temporaryScaleUp.ts'
 
 /**
- * Sets the node to `drain` immediately, or to `pause` while extra tasks start and until the other nodes being
- * drained stop accepting tasks. Errors: `engine.conflict` if the availability no longer matches `from`.
+ * Sets the node to `drain`. If extra tasks must start first, or other nodes in the same drain still accept tasks, the
+ * node is set to `pause` until then. Errors: `engine.conflict` if the availability no longer matches `from`.
  */
 export async function drainNode(
   engine: Engine,
@@ -84,8 +84,8 @@ export async function drainNode(
 }
 
 /**
- * Reactivates a node that was paused for a drain if Swarmdeck quits first.
- * @param node its state before the operation
+ * If Swarmdeck quits after pausing the node but before draining it, makes the node active again.
+ * @param node the node as it was before the operation
  */
 export function unpauseOnQuit(node: SwarmNode): Pick<AcceptedAction, 'leftovers' | 'revertOnQuit'> {
   const { id, hostname, availability } = node

@@ -160,14 +160,14 @@ export function* planMoves(
     }
     return moves
   }
-  // Nodes drained together share the remaining capacity, so reserve it for the earlier nodes first.
+  // Nodes drained together compete for the remaining capacity, so first place the tasks of nodes with lower IDs.
   for (const id of earlierNodeIds(context)) yield* movesFrom(id)
   const moves = yield* movesFrom(node.id)
   capacity.releaseAll()
   return moves.sort((a, b) => byName(a.service.name, b.service.name))
 }
 
-/** Orders nodes drained together by id, so that all their plans agree. */
+/** The nodes in the same drain that have a lower ID. Ordering by ID keeps the plans of all these nodes consistent. */
 const earlierNodeIds = ({ node, together }: DrainContext): string[] =>
   [...together].filter((id) => id < node.id).sort()
 
@@ -312,7 +312,7 @@ function fateOf({ mode, restart }: Service): ServiceMove['fate'] {
   return mode.kind === 'global' || restart === 'none' ? 'ends' : 'moves'
 }
 
-/** Lists the obstacles on the nodes that are ready and active. */
+/** Explains why the nodes that are ready and active cannot run the task. */
 function explainNoPlacement(refused: readonly PlacementFailure[], constraints: readonly string[]): string {
   const available = refused.filter(({ obstacle }) => obstacle !== 'down' && obstacle !== 'inactive')
   if (available.length === 0) return 'No other node is ready and active.'

@@ -88,7 +88,8 @@ export function placementCauses(
       (constraint) => !available.some((each) => meetsConstraints(each.node, [constraint])),
     )
     const blocking = unmet.length === 0 ? service.constraints : unmet
-    // App deploys set this label. Adding it manually to a node without the image would only make tasks fail.
+    // App deploys put this label on the nodes that have the app's image. Do not suggest adding it manually, because
+    // tasks would fail on a node without the image.
     if (blocking.some((each) => each.startsWith(`node.labels.${imageLabelPrefix}`))) {
       const remedy =
         'Connect another node on the Nodes page, then deploy the app again to copy the image to it.'

@@ -23,8 +23,8 @@ export interface Demotion {
 }
 
 /**
- * Checks both fields, because a manager that lost power is still reported as reachable for about 30 seconds
- * while its state is no longer `ready`.
+ * Checks the node state as well as its reachability. After a manager loses power, Docker can still report it as
+ * reachable for about 30 seconds, even though its state is no longer `ready`.
  */
 export const isAvailableManager = (node: SwarmNode): boolean =>
   node.manager?.reachability === 'reachable' && node.state === 'ready'

@@ -10,7 +10,7 @@ import { isOutOfSequence } from '../services/index.ts'
 import { inspectNode } from '../../core/state/read/nodes.ts'
 import { rawRequest } from '../../core/docker/engineRequest.ts'
 
-/** Keeps the original object. `z.record` would omit a label named __proto__, and the update would delete it. */
+/** Avoids `z.record`, which drops a label named __proto__. The next node update would then delete that label. */
 const stringMap = z.custom<Readonly<Record<string, string>>>(
   (input) =>
     typeof input === 'object' &&

@@ -42,7 +42,7 @@ export async function checkReachability(
         return { kind: 'failed', error: new AppError('timeout', 'The connection to the node timed out.') }
       }
       if (!(error instanceof AppError)) throw error
-      // Node connections use the cached cluster state, in which a new node appears after a short delay.
+      // Retry if the node is not found: a new node appears in the cached cluster state only after a short delay.
       if (error.code !== 'engine.notFound') return { kind: 'failed', error }
       await pause(RETRY_DELAY_MS, timeoutSignal)
     }

@@ -19,7 +19,7 @@ import type { RemovePlan } from './removePlan.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 
-/** Rechecks the quorum, demotes the node and waits until it has left the managers. */
+/** Rechecks the quorum, demotes the node and waits until it is no longer a manager. */
 export function demoteStep(node: SwarmNode, force: boolean, status: NodeOperationStatus): Step {
   const { id, hostname } = node
   return {
@@ -156,7 +156,7 @@ export function waitUntilDownStep({ id, hostname }: SwarmNode, status: NodeOpera
   return {
     title: `Wait until ${hostname} is down`,
     async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
-      // A node that did not leave would keep sending heartbeats forever.
+      // Skip the wait if the node was not told to leave, because it keeps sending heartbeats and never goes down.
       if (status.leaveSkipped === true) return { state: 'skipped', detail: 'It was not told to leave' }
       const finalStatus = yield* watch(tools, signal, followDown(id, hostname))
       if (finalStatus === null) return { state: 'stopped' }

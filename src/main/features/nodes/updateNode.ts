@@ -108,7 +108,7 @@ export async function setLabels(
   }
 }
 
-/** Actions cannot contain a label named __proto__. Omitting it from both sides leaves it unchanged on the node. */
+/** Actions cannot contain a label named __proto__. Omitting it from both `labels` and `from` leaves it on the node. */
 const withoutProtoKey = (labels: Labels): Record<string, string> =>
   Object.fromEntries(Object.entries(labels).filter(([key]) => key !== '__proto__'))
 

@@ -1,4 +1,4 @@
-// Waits for new or restarted managers to catch up. The leader must not change until they have.
+// Waits for new or restarted managers to catch up with the Raft log. Until then, the leader must not change.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readManagerTime } from '../../core/state/read/managerTime.ts'
@@ -7,8 +7,8 @@ import { listNodes } from '../../core/state/read/nodes.ts'
 import { waitUntil } from '../../core/jobs/waitUntil.ts'
 
 /**
- * Time that a manager may need to replay the Raft log. It reads a few hundred entries per second, out of at most
- * 10,000, and the list of managers is among the last.
+ * Time that a manager may need to replay the Raft log. The log has up to 10,000 entries, a manager replays a few
+ * hundred per second, and the list of managers is among the last entries.
  */
 const CATCH_UP_MS = 30_000
 /** Limits the wait if something else keeps updating a node. */
@@ -33,7 +33,7 @@ export const waitForManagers = (engine: Engine, demotedId: string, signal: Abort
   waitUntilSettled(engine, MAX_WAIT_MS, signal, unsettledSuccessors(demotedId))
 
 /**
- * A polling version of `waitForManagers` for steps, whose request timeout is shorter than the whole wait.
+ * A non-blocking version of `waitForManagers`. Steps poll it, because their requests would time out during the wait.
  * @returns a check that passes once the managers have settled, or 45 s after it first failed
  */
 export function createSettledCheck(

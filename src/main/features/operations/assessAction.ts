@@ -65,7 +65,8 @@ export async function assessAction(action: Action, context: AssessmentContext): 
   if (servicesWithData.length === 0) return NO_ASSESSMENT
   const restarted = new Set(await findRestarted(action, context))
   const affectedServices = servicesWithData.filter(({ id, name }) => restarted.has(id) || restarted.has(name))
-  // Also assess a volume that is being unmounted: if the service changes nodes, remounting will not restore its data.
+  // Assess the current specs, so that a volume that the action unmounts is included. If the service moved to another
+  // node, mounting that volume again later would not bring the data back.
   return assessChanges(await readNoOpChanges(affectedServices, true, context), context)
 }
 
@@ -101,7 +102,7 @@ const isNodeAction = (action: Action): action is NodeAction =>
 
 async function findServiceChanges(action: ServiceAction, context: AssessmentContext): Promise<SpecChange[]> {
   const { engine, state, signal } = context
-  // Image rules call `guardData` themselves, after they have determined that the image changes.
+  // Skip image updates by automation rules. They call `guardData` later, once they know that the image changes.
   if (action.kind === 'service.image' && context.tools.caller.ruleId !== undefined) return []
   const known =
     state?.services.get(action.service) ??
@@ -166,7 +167,8 @@ async function assessNodeChange(action: NodeAction, context: AssessmentContext):
   const nodes = new Map(others).set(node.id, changed)
   const tasks = await readMountedTasks(engine, { node: [node.id], 'desired-state': ['running'] }, signal)
   const servicesOnNode = new Set(tasks.map(({ serviceId }) => serviceId))
-  // Include services that are waiting for this node, to record their data location before its tasks are deleted.
+  // Include services that are waiting for this node, so that the location of their data is recorded before Docker
+  // deletes the node's tasks.
   const mayWaitForNode = ({ running, desired, constraints }: Service): boolean =>
     action.kind === 'node.remove' && running < desired && meetsConstraints(node, constraints)
   const affected = servicesWithData.filter(

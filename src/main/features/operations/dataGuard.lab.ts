@@ -139,7 +139,7 @@ volumes: { ${volume}: {} }
     await converge({ kind: 'service.scale', service, replicas: 0 })
     await converge({ kind: 'service.scale', service, replicas: 1 })
     expectWithData(service)
-    // Removing the constraint replaced no task.
+    // Removing the temporary constraint did not restart the task.
     expect(dockerOn(1, 'service', 'ps', '-q', service).split('\n')).toHaveLength(1)
   })
 

@@ -138,7 +138,10 @@ const needsPin = ({ change, location, volumes, risks }: Assessment): boolean =>
   location.nodes.length > 0 &&
   risks.length === 0
 
-/** Removes the pin if the action was rejected. If the outcome is unknown, keeps the pin until the service is running. */
+/**
+ * Removes the temporary placement constraint if the action was rejected. If the outcome is unknown, keeps the
+ * constraint until the service is running.
+ */
 async function undoPin(
   id: string,
   pins: PinJournal,

@@ -64,9 +64,10 @@ describe.skipIf(!canStartLab)('an interrupted migration, on the lab', () => {
       expect(audit.map(({ what }) => what)).toContain('service.scale')
     })
 
-    // Create the volume in case Swarmdeck was killed before it could.
+    // Create the target volume here, in case Swarmdeck was killed before creating it.
     await docker('volume', 'create', 'data-2')
-    // The partial copy still uses the volume name. Removing it must work despite the leftover copy container.
+    // A retry fails because the partly copied volume has the target name. Removing that volume must work even though
+    // the container that was copying the data still exists.
     const retry = { ...action, stopFirst: true }
     await expect(swarmdeck.preview(connection, retry)).rejects.toMatchObject({ field: 'name' })
     const removePartial: ActionInput = {

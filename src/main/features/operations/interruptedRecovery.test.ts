@@ -9,7 +9,7 @@ import { describeInterruptedRecovery } from './interruptedRecovery.ts'
 
 const restore = { kind: 'swarm.restore', backup: 'b1' } as const
 const folder = '/var/lib/docker/swarm.before-restore-20260131T100000Z'
-/** The journal after the swarm data was replaced. `state` is that of the last step. */
+/** The journaled steps of a restore that has replaced the swarm data. `state` is the state of the last step. */
 const journaledSteps = (
   state: OperationStep['state'],
   backupFolder: string | null = folder,

@@ -64,7 +64,7 @@ export function describeInterruptedRecovery({
   }
 }
 
-/** The commands move nothing if the folder is gone, which means that the rollback already happened. */
+/** If the restore was already rolled back, `folder` no longer exists and the commands leave the swarm directory unchanged. */
 function getRollbackCommands(folder: string | null): string[] {
   if (folder === null) return ['docker swarm leave --force']
   const previous = basename(folder)

@@ -87,8 +87,8 @@ describe.skipIf(!hasLab)('the node lifecycle, on the lab', () => {
     /** Matches any reachable manager, leader or not. */
     const reachable = expect.stringMatching(/^(?:Leader|Reachable)$/)
     /**
-     * Makes exactly these nodes managers. Leadership can move on a busy host, so a leader that `mayLead`
-     * rejects is demoted briefly.
+     * Makes exactly these nodes managers. The leader can change unexpectedly on a busy host. If `mayLead` returns false
+     * for the current leader, that node is demoted briefly to force a new election.
      * @param via a node that stays a manager
      */
     const setManagers = (

@@ -31,7 +31,7 @@ describe.skipIf(!canStartLab)('a swarm that loses nodes, on the lab', () => {
   })
 
   it('reports a removal that was interrupted after the demotion, and can undo it', async () => {
-    // Trust all host keys first. Otherwise the process to be killed would know only node1's key.
+    // Trust all host keys first. Otherwise the Swarmdeck process that this test kills could connect only to node1.
     const before = await startLabInstance(lab, folder)
     await before.connect('node1')
     await before.close()

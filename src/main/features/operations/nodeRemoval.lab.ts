@@ -12,7 +12,7 @@ const names = (): string[] => docker('node', 'ls', '--format', '{{.Hostname}}').
 const stateOf = (node: string): string => docker('node', 'inspect', '--format', '{{.Status.State}}', node)
 const swarmOn = (node: number): string => dockerOn(node, 'info', '--format', '{{.Swarm.LocalNodeState}}')
 
-/** Checks both the node's own view and the manager's. */
+/** Queries both the node itself and the manager. */
 const isActiveWorker = (node: number): boolean =>
   swarmOn(node) === 'active' &&
   tryOn(

@@ -403,7 +403,7 @@ export class Operations {
     this.#list.update(id, urls === null ? status : { ...status, log: [...status.log, urls] })
   }
 
-  /** Finds a later operation on the same service or its stack, which means that the change was not external. */
+  /** Finds a later Swarmdeck operation on the same service or stack, to distinguish its changes from external changes. */
   async #findSuperseding(id: string): Promise<Operation | null> {
     // A poll can see a change before Docker has responded to the request that made it.
     await pause(RESPONSE_GRACE_MS)
@@ -451,7 +451,7 @@ export class Operations {
     return new AppError('internal', 'The action failed unexpectedly.', { cause: error })
   }
 
-  /** Makes the feed pick up the change now instead of at its next poll. */
+  /** Refreshes the cluster state now, so that the change appears before the next poll. */
   #refresh(connectionId: string, { target }: AcceptedAction): void {
     try {
       const { feed } = this.#deps.clusters.get(connectionId)
@@ -473,7 +473,7 @@ export class Operations {
   }
 }
 
-/** Returns the changes that the next start cannot revert automatically. Only backup restores have any. */
+/** Returns the changes that the next start cannot revert automatically. Applies only to backup restores. */
 function getUnrevertableChanges({ action, leftovers }: AcceptedAction): readonly string[] | undefined {
   return action.kind === 'backup.restore' ? leftovers?.() : undefined
 }

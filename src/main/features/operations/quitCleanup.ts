@@ -70,7 +70,10 @@ export async function finishCleanup(
   return reverted
 }
 
-/** Does not wait for health checks, which can take minutes. Also true if someone else removed or stopped the service. */
+/**
+ * True if a task has started, or if someone else removed or stopped the service. Ignores health checks, which can
+ * take minutes.
+ */
 async function hasStarted(engine: Engine, serviceId: string, signal: AbortSignal): Promise<boolean> {
   try {
     if (replicasOf((await readService(engine, serviceId, signal)).Spec) === 0) return true

@@ -11,7 +11,7 @@ const REQUEST_TIMEOUT_MS = 30_000
 interface PinReleaseDeps {
   readonly store: PinStore
   readonly clusters: Pick<Clusters, 'snapshot' | 'engine' | 'connection'>
-  /** Whether an operation is running on the service. Removing the pin then would supersede that operation. */
+  /** True if an operation is running on the service. Removing the constraint would then supersede that operation. */
   readonly isChanging: (connectionId: string, service: string) => boolean
   readonly log: Log
 }

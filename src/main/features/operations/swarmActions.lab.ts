@@ -13,7 +13,7 @@ const context: HandlerContext = {
   caller: { via: 'rest', user: 'tester' },
 }
 const revealedSecrets = new Set<string>()
-/** Every response, except those to explicit requests for a token or key. */
+/** Collects responses to check them for leaked secrets. Omits responses to explicit requests for a token or key. */
 const responses: unknown[] = []
 const ids = new Map<string, string>()
 let lab: FreshLab
@@ -266,7 +266,7 @@ describe.skipIf(!canStartLab)('swarm actions, on the lab', () => {
     await expect(run('node1', { kind: 'swarm.leave' })).rejects.toMatchObject({ code: 'swarm.locked' })
     const { detail } = await expectConverged('node1', { kind: 'swarm.unlock' })
     await eventually(async () => expect((await health('node1')).quorum).toMatchObject({}))
-    // After some unlocks, Docker can no longer create overlay networks. This only shows when one is created.
+    // Unlocking sometimes breaks overlay networks (a Docker bug). The only way to detect this is to create a network.
     const networkError = await docker('node1', 'network', 'create', '--driver', 'overlay', 'tried').then(
       () => '',
       (error: unknown) => String(error),

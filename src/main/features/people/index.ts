@@ -22,7 +22,7 @@ interface ResourceScope {
   readonly role?: Role
   readonly parts: StackResources
 }
-/** Finds the cluster and objects of a resource that a call identifies only by id. */
+/** For an API call that names a resource only by ID, finds the resource's cluster and its related Docker objects. */
 export type ResourceResolvers = Readonly<
   Record<ResourceKind, (id: string) => ResourceScope | null | undefined>
 >

@@ -72,9 +72,10 @@ export function createStackScope(
       kind === 'network' ? [...state.networks.values()].find(({ name }) => name === id) : undefined
     if (network !== undefined) return isIn(scope, network)
     if (changed.has(`${connectionId} ${kind} ${id}`)) return true
-    // Require an exact prefix, because `shop_eu_web` may belong to an unknown stack `shop_eu` rather than to `shop`.
+    // Treat everything before the last underscore as the stack name, because `shop_eu_web` may belong to an unknown
+    // stack `shop_eu` rather than to `shop`.
     if (kind === 'service' || kind === 'network') return scope.names.has(/^(.*)_/.exec(id)?.[1] ?? '')
-    // Names such as `shop_db_password` are common, so the longest matching stack name wins.
+    // Other objects often have underscores in their names (`shop_db_password`), so use the longest matching stack name.
     for (let end = id.lastIndexOf('_'); end > 0; end = id.lastIndexOf('_', end - 1)) {
       const stack = id.slice(0, end)
       if (scope.names.has(stack) || existingStacks.has(stack)) return scope.names.has(stack)

@@ -132,8 +132,8 @@ function pruneStep({ kind }: RotationPlan, object: ObjectRef): Step {
 }
 
 /**
- * Undo is available if all moved services used the same previous version and that version is kept. It is not
- * available if other services already used the new version, because they would be moved back too.
+ * Undo is available if all updated services used the same previous version and that version is kept. It is not
+ * available if other services already used the new version, because the undo would switch them to the old version too.
  */
 function undoOf({ kind, to, existing, affected, kept }: RotationPlan): AcceptedAction['undo'] {
   if (existing !== null && existing.users.length > 0) return null
@@ -264,7 +264,7 @@ const privileges = z
   .nullish()
 
 /**
- * Points references to the IDs in `from` at `to`, keeping their targets, owners and modes.
+ * Replaces each reference to an ID in `from` with a reference to `to`, keeping its target path, owner and mode.
  * Returns null if the spec has no such references.
  */
 export function replaceReferences(

@@ -48,8 +48,8 @@ export const getInheritedLabels = ({ labels }: SwarmObject): ReadonlyArray<reado
   Object.entries(labels).filter(([key]) => key !== versionOfLabel && key !== stackLabel)
 
 /**
- * Plans to update every service that uses the secret or config, or another rotation of it. If the requested
- * object is itself the target version, services that use any version with the same base name are updated.
+ * Plans to update every service that uses the secret or config, or another version created by rotating it. If the
+ * requested object is itself the target version, services that use any version with the same base name are updated.
  * Errors: `engine.notFound`, `input.invalid` if the object cannot be rotated.
  * @param all every object of this kind
  */

@@ -81,7 +81,7 @@ export function rotationPreview(plan: RotationPlan, context: RotationContext): P
 const describeLabels = ({ from }: RotationPlan): string =>
   getInheritedLabels(from).length === 0 ? '' : ` and the labels of ${from.name}`
 
-/** An object that belongs to the stack is removed with it, so it must not be marked as external. */
+/** If the target version belongs to the stack, it is removed with the stack, so the file must not mark it as external. */
 const stackFileWarning = ({ kind, to, existing }: RotationPlan, stack: string): Consequence =>
   consequence(
     'warn',

@@ -23,7 +23,7 @@ import { specFacts } from './specSummary.ts'
 /** The nodes a service ran on when Swarmdeck last changed it. Saved because Swarm deletes old tasks. */
 export interface LastLocation {
   readonly nodes: readonly string[]
-  /** The `dataSettings` at the time the service was stopped. `nodes` is stale if they have changed since. */
+  /** The `dataSettings` fingerprint when the service was stopped. If the fingerprint now differs, `nodes` is stale. */
   readonly stoppedWith?: string | undefined
 }
 
@@ -104,7 +104,7 @@ async function assess(
   }
 }
 
-/** Finds a constraint that pins the service to a removed node. Docker deletes that node's task history. */
+/** Infers the data location from a constraint that names a removed node, because Docker deletes that node's tasks. */
 function locateOnMissingNode({ before }: SpecChange, { nodes }: AssessmentDeps): DataLocation | null {
   const missing = specFacts(before).constraints.find(
     (each) => /^node\.(?:hostname|id)\s*==/i.test(each) && ![...nodes.values()].some(compileConstraint(each)),

@@ -30,7 +30,7 @@ export async function assessChanges(
   const nodes = await readNodes(context)
   const deps = depsFor(context, nodes)
   const assessments = await assessData(changes, deps, context.signal)
-  // Do not pin a service if its replicas do not all fit on the nodes with its data: tasks would stay pending.
+  // Do not pin a service to the nodes that hold its data unless all replicas fit there. The rest would stay pending.
   const unpinnable = assessments.filter(
     ({ change: { isPinned, after }, location }) =>
       isPinned === true && (replicaCount(after) ?? 0) > maxTasksPerNode(after) * location.nodes.length,

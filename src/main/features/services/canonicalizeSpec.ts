@@ -44,7 +44,7 @@ const defaults: Readonly<Record<string, string>> = {
   PublishMode: 'ingress',
   Protocol: 'tcp',
 }
-/** Docker accepts these values in any case, such as `TCP`, and returns them in lowercase. */
+/** Docker treats these values as case-insensitive. For example, it accepts `TCP` and returns `tcp`. */
 const caseInsensitiveKeys = new Set(['Protocol', 'PublishMode', 'Propagation'])
 /** Docker accepts a mount's consistency option but does not store it. */
 const discardedKey = 'Consistency'

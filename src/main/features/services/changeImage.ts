@@ -176,7 +176,7 @@ function describeRestart(action: ImageAction, context: ServiceContext, isSameTag
   ]
 }
 
-/** As in the Docker CLI, a manual update with an explicit image or new credentials is always sent. */
+/** True if an update to the same image is skipped. As in the Docker CLI, an explicit image or new credentials are always sent. */
 const skipsSameImage = ({ newest, withRegistryAuth }: ImageAction): boolean =>
   newest !== undefined && !withRegistryAuth
 
@@ -185,7 +185,7 @@ function applyImage(spec: RawSpec, { image: requestedImage, from }: ImageAction)
   const current = imageOf(spec)
   if (from !== undefined && from !== current)
     throw staleValueError(`The image of ${spec.Name}`, from, current)
-  // Use the image as a stack file would list it. The digest is resolved on each deploy.
+  // Do not add a digest, because stack files list the image as the user entered it. Each deploy resolves the digest.
   return withImage(spec, { image: requestedImage, platforms: null, warning: null })
 }
 
@@ -240,7 +240,7 @@ async function runAsRule(
     context,
   )
   const { image: deployedImage } = prepared.resolved
-  // Save the image now, so that the next run detects a rollback even if Swarmdeck exits during the update.
+  // Save the image now, so that the rule's next run detects a rollback even if Swarmdeck exits during the update.
   tools.imageRule?.remember(requested.service, { lastImage: deployedImage })
   return {
     ...accepted,
@@ -280,7 +280,7 @@ const unchangedResult = (
   commands: [],
 })
 
-/** Resolves `newest` to a specific image, and drops the rule's state (`except` and `lastImage`). */
+/** Resolves `newest` to a specific image, and removes the fields that only automation rules use (`except`, `lastImage`). */
 async function withTargetImage(
   requested: ImageAction,
   spec: RawSpec,
@@ -303,7 +303,7 @@ async function withTargetImage(
 function createUndoAction(before: RawSpec, after: RawSpec, { stackFile }: ImageAction): ImageAction | null {
   const [previous, next] = [imageOf(before), imageOf(after)]
   if (previous === next || previous === '') return null
-  // Resend credentials if the registry changed, because the service no longer has the previous ones.
+  // If the registry changed, the undo must resend the credentials for the old registry, which the service no longer has.
   const withRegistryAuth = parseImage(previous).registry !== parseImage(next).registry
   return {
     kind: 'service.image',

@@ -16,7 +16,10 @@ const MIN_PART_BYTES = 32 * MIB
 const MAX_PART_BYTES = 512 * MIB
 /** The data may be this many times larger than expected. */
 const GROWTH_FACTOR = 4
-/** Younger uploads may still be in progress in another Swarmdeck instance. Matches Cloudflare R2's limit. */
+/**
+ * An unfinished upload counts as abandoned after this time, which matches Cloudflare R2's limit. A more recent
+ * upload may still be in progress in another Swarmdeck instance.
+ */
 const ABANDONED_AFTER_MS = 7 * 24 * 60 * 60_000
 
 /** Cloudflare R2 requires one size for all parts but the last, so the size is chosen before the upload starts. */
@@ -80,7 +83,7 @@ export function createS3Storage(
         await withRetries(signal, (s3) => s3.deleteObject({ key, versionId }))
       }
     } catch {
-      // Object Lock or the bucket's policy protects old versions on purpose. The object stays hidden.
+      // Ignore the failure: Object Lock or a bucket policy can protect old versions. The delete marker hides them.
       signal.throwIfAborted()
     }
   }
@@ -93,7 +96,7 @@ export function createS3Storage(
       const uploadedParts: Array<{ readonly partNumber: number; readonly etag: string }> = []
       try {
         for await (const { piece, isLast } of splitIntoParts(data, partBytes)) {
-          // Object Lock requires the checksum. It also protects the body, which is not signed.
+          // Object Lock requires Content-MD5. The checksum also protects the body, which the signature does not cover.
           const headers: Record<string, string> = {
             'content-md5': createHash('md5').update(piece).digest('base64'),
           }
@@ -118,7 +121,7 @@ export function createS3Storage(
         const completed = await withRetries(signal, (s3) =>
           s3.completeMultipartUpload(key, id, uploadedParts),
         )
-        // Some servers send a success status before they know the result.
+        // Check for an ETag, because some servers send a success status before the upload is complete.
         if (typeof completed.etag !== 'string')
           throw destinationError(`${bucket.bucket} did not complete the multipart upload of ${path}.`)
       } catch (error) {
@@ -223,7 +226,7 @@ const tooLargeError = (partBytes: number): AppError =>
 const readXmlField = (error: S3ServiceError, name: string): string | undefined =>
   new RegExp(`<${name}>([^<]+)</${name}>`).exec(error.body ?? '')?.[1]
 
-/** Amazon S3 reports a stalled or corrupted upload with status 400. */
+/** Some 400 responses are transient, because Amazon S3 uses that status for a stalled or corrupted upload. */
 const isTransient = (error: unknown): boolean =>
   error instanceof S3ServiceError
     ? (error.status >= 500 && error.status !== 507) ||

@@ -38,7 +38,7 @@ export async function listFiles(folder: string): Promise<string[]> {
   }
 }
 
-/** Partial files may contain keys, so they must not be left behind. */
+/** Partial files may contain the swarm's private keys, so they must not be left behind. */
 export async function removeAbandonedFiles(folder: string): Promise<void> {
   for (const name of (await listFiles(folder)).filter((each) => each.endsWith(partialSuffix))) {
     const path = join(folder, name)

@@ -27,7 +27,7 @@ const neverAborted = new AbortController().signal
 
 /** Concurrent calls to the returned function share one import. It throws `store.failed`. */
 export function createImporter(folder: string): () => Promise<void> {
-  /** Size and ctime of each invalid archive. An archive is retried if they change, such as when a copy finishes. */
+  /** Size and ctime of each invalid archive. The import is retried if either changes, as during a slow file copy. */
   const invalidArchives = new Map<string, string>()
   let importing: Promise<void> | null = null
 

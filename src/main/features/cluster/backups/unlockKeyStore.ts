@@ -7,7 +7,10 @@ import type { Backups } from './raftBackupStore.ts'
 
 /** Keys that the user chose to save. They are encrypted like passwords. */
 export interface UnlockKeys {
-  /** Keeps the previous key as a fallback and for existing backups. `persistent` is true if the key survives a restart. */
+  /**
+   * The previous key stays stored, both as a fallback and for restoring existing backups. `persistent` is true if
+   * the saved key survives a restart of Swarmdeck.
+   */
   save(swarmId: string, key: string): Promise<{ readonly persistent: boolean }>
   /** Saves an extra key, for a manager that missed a rotation or for a restored copy of the swarm. */
   saveFallback(swarmId: string, key: string): Promise<void>
@@ -16,7 +19,7 @@ export interface UnlockKeys {
   all(swarmId: string): readonly string[]
   /** Call once every manager has the current key. Never throws. */
   clearFallbacks(swarmId: string): void
-  /** Deletes the swarm's keys, but leaves a copy with the backups that need it. Never throws. */
+  /** Deletes the swarm's unlock keys, except for the copies needed to restore its backups. Never throws. */
   retire(swarmId: string): Promise<void>
   /** Deletes the swarm's unlock keys, and any copy of the current key that is stored for a backup. */
   forget(swarmId: string): Promise<void>
@@ -46,7 +49,7 @@ export function createUnlockKeyStore({ secrets, backups, lastSwarm, log }: Unloc
   const current = (swarmId: string): string | null => secrets.get(owners.swarm(swarmId))
   const lockedBackups = async (swarmId: string): Promise<string[]> =>
     (await backups.list()).filter((each) => each.autolock && each.swarmId === swarmId).map(({ id }) => id)
-  /** Does not overwrite a backup's existing key, since that backup was made with a different one. */
+  /** Skips backups that already have a stored unlock key, because they were made with that key. */
   async function copyKeyToBackups(swarmId: string): Promise<void> {
     for (const id of await lockedBackups(swarmId)) secrets.copy(owners.swarm(swarmId), owners.backup(id))
   }
@@ -69,7 +72,8 @@ export function createUnlockKeyStore({ secrets, backups, lastSwarm, log }: Unloc
         const previousKey = current(swarmId)
         if (previousKey !== key) await copyKeyToBackups(swarmId)
         if (previousKey !== null && previousKey !== key) await saveFallback(swarmId, previousKey)
-        // If no keychain is available, `save` does not overwrite the desktop app's key, which may be the only persistent copy.
+        // If this process has no keychain, `save` leaves any key stored by the desktop app in place, because that key may
+        // be the only persistent copy.
         await secrets.save(owners.swarm(swarmId), 0, key)
         return { persistent: secrets.persistent }
       },
@@ -111,7 +115,7 @@ export function createUnlockKeyStore({ secrets, backups, lastSwarm, log }: Unloc
         try {
           await secrets.save(owners.backup(backup.id), 0, key)
         } catch (error) {
-          // The backup is still valid, and gets a copy of the key when the swarm rotates or retires it.
+          // Only warn. The backup is valid, and the unlock key is copied for it later, before the key is rotated or deleted.
           log('warn', 'Could not save the unlock key for a backup', {
             backup: backup.id,
             error: String(error),

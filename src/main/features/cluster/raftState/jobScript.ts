@@ -8,11 +8,14 @@ import { findEngine, processFunctions } from './inspectScript.ts'
 export interface Job {
   readonly rootDir: string
   readonly service: EngineService
-  /** Runs while Docker is stopped. `$dir` is the working directory and `$root` the data root. Non-zero fails. */
+  /**
+   * A script that runs while Docker is stopped. `$dir` is the working directory, and `$root` is Docker's data
+   * directory. A non-zero exit status fails the job.
+   */
   readonly change: string
   /** Reverts `change`, even if it only partly completed. */
   readonly undo: string
-  /** Runs after Docker restarts. It can report further status with `say`. */
+  /** Runs after Docker restarts. It can report further status with the `say` shell function. */
   readonly after: string
   /**
    * The trial period in seconds. The node rolls the change back after this time unless it was committed or the
@@ -193,7 +196,7 @@ after || fail 'the final step failed'
 rm -f "$dir/busy"
 `
 
-/** The lock is held during the trial, because a rollback would also undo another job's changes. */
+/** The job holds its lock until the change is committed or rolled back, so a rollback cannot undo another job's changes. */
 const trialScript = (seconds: number): string => String.raw`
 say trying
 waited=0

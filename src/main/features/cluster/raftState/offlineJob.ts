@@ -1,4 +1,4 @@
-// Starts, monitors and stops a remote job that runs while Docker is stopped. It survives lost connections.
+// Starts, monitors and stops a job that runs on a node while Docker is stopped. The job survives lost connections.
 import { randomBytes } from 'node:crypto'
 import { AppError } from '../../../../shared/errors.ts'
 import { formatTimeout } from '../../../core/actions/timeouts.ts'
@@ -70,7 +70,10 @@ export class OfflineJob {
     return this.#workDir
   }
 
-  /** The start request cannot be aborted, because its outcome must be known. `waitForPhase` handles a stop. */
+  /**
+   * The start request is never aborted, because Swarmdeck must know whether the job started. If the user cancels,
+   * `waitForPhase` stops the job.
+   */
   async *start(job: Job, signal: AbortSignal): AsyncGenerator<StepProgress> {
     const workDir = await this.getWorkDir(job.rootDir, signal)
     signal.throwIfAborted()

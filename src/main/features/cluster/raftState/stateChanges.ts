@@ -16,7 +16,7 @@ const detachFromSwarm = String.raw`
 export const changes = {
   /** Only restarts Docker and its standalone containers. */
   nothing: { change: ':', undo: ':', after: ':' },
-  /** Archives the copy after Docker restarts, to keep the downtime short. */
+  /** Copies the swarm directory while Docker is stopped, and archives the copy after the restart to limit downtime. */
   copy: {
     change: 'cp -a "$root/swarm" "$dir/swarm"',
     undo: ':',

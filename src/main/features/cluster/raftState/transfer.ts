@@ -8,7 +8,7 @@ import type { WorkDir } from './workDir.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 
 const BLOCK_BYTES = 1024 * 1024
-/** Limits how much data is lost when the connection drops. */
+/** Limits how much data must be transferred again if the connection drops. */
 const BLOCKS_PER_REQUEST = 16
 const PROGRESS_INTERVAL_MS = 500
 
@@ -121,7 +121,7 @@ export async function* uploadArchive(
   }
 }
 
-/** Returns the generator's result, and records its progress messages as the reason for waiting. */
+/** Runs the generator to completion and returns its result. Its progress messages are stored in `counter.waiting`. */
 async function runToEnd<T>(from: AsyncGenerator<StepProgress, T>, counter: TransferProgress): Promise<T> {
   for (;;) {
     const next = await from.next()

@@ -65,7 +65,7 @@ export interface AdaptOptions {
 export interface AdaptedState extends Pick<SavedAddresses, 'listen' | 'dataPath'> {
   /** True if the node key was encrypted. It has now been decrypted. */
   readonly locked: boolean
-  /** True if the certificate has expired, in which case those of the other nodes may have too. */
+  /** True if the backup's node certificate has expired. The certificates of the other nodes may have expired too. */
   readonly expired: boolean
 }
 

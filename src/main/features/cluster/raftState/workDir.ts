@@ -29,7 +29,7 @@ export interface WorkDir {
   stop(signal: AbortSignal): Promise<void>
   /** Makes the change permanent, unless the node has already started to roll it back. */
   commit(signal: AbortSignal): Promise<void>
-  /** Throws `host.commandFailed` while the `down` marker file exists. */
+  /** Throws `host.commandFailed` if Docker may still be stopped, which the `down` marker file indicates. */
   remove(signal: AbortSignal): Promise<void>
   /** Runs a script as root, with `$dir` and `checksum` defined. Returns its stdout. */
   run(script: string, signal: AbortSignal): Promise<string>
@@ -39,7 +39,7 @@ export interface WorkDir {
   receive(name: string, bytes: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<string>
 }
 
-/** If the job and its guard both died, for example in a power loss, this cleans up before reporting the status. */
+/** Prints the job's status. Cleans up first if the job and its supervisor script both died, as in a power loss. */
 export const statusScript = String.raw`
 [ -d "$dir" ] || { echo gone; exit 0; }
 : >"$dir/hold"

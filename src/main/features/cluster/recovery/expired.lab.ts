@@ -107,7 +107,7 @@ describe.skipIf(!canStartLab)(
         'web',
         'registry.lab:5000/web:1.0',
       )
-      // The preview waits for the full cluster state, so the nodes are known afterward.
+      // Request a preview only to wait until Swarmdeck has loaded the cluster state, including the nodes.
       await swarmdeck.preview(connection, { kind: 'swarm.backup', node: 'node2', consent: true })
       await eventually(async () => {
         const links = await swarmdeck.app.handlers.nodes.testLink(

@@ -170,7 +170,8 @@ function getConnectedNodeState(
 ): ConnectedNodeState {
   if (state === 'locked') return 'locked'
   if (manager) return 'manager'
-  // If the role was never recorded, assume that a node with an expired certificate was a manager. It is verified later.
+  // If the role was never recorded, assume that a node with an expired certificate was a manager. The role is
+  // verified before a new cluster is forced.
   const wasManager = lastKnownNode?.manager ?? describeExpiredCertificate(error) !== null
   return (state === 'error' || state === 'pending') && wasManager ? 'broken' : 'outside'
 }
@@ -221,9 +222,9 @@ export interface ManagerRef {
   readonly address: string
 }
 
-/** Allows time to try several routes in sequence. */
+/** Allows time to try several ways of connecting to the manager, one after another. */
 const CONNECT_TIMEOUT_MS = 15_000
-/** Docker takes up to 20 s to respond while it looks for a leader, so a timeout here counts as running. */
+/** Docker takes up to 20 s to respond while it looks for a leader, so a manager that times out is reported as running. */
 const RESPONSE_TIMEOUT_MS = 5000
 
 /** Checks a manager's host, Docker daemon and swarm state. Throws only if the signal aborts. */

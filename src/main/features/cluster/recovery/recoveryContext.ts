@@ -8,7 +8,7 @@ export interface ProbedManager extends ManagerDiagnosis {
   readonly leads: boolean
 }
 
-/** Unless it is `outside`, the connected node is the first entry in `managers`. */
+/** In every state except `outside`, the connected node is the first entry in `RecoveryContext.managers`. */
 export type ConnectedNodeState = 'manager' | 'locked' | 'broken' | 'outside'
 
 export interface RecoveryContext {

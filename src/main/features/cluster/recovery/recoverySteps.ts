@@ -193,7 +193,8 @@ function lastResort(context: RecoveryContext): RecoveryStep[] {
       : canRegainQuorum
         ? 'Do this only if you cannot recover enough managers.'
         : 'Too few managers can be recovered to restore quorum.'
-  // Warn if the other managers are unknown (a first connection to an expired node), because they may still have quorum.
+  // Warn if the other managers are unknown, because they may still have quorum. They are unknown if the node's
+  // certificate had already expired when Swarmdeck first connected.
   const condition =
     expired && connectedManager.nodeId === ''
       ? `The other managers are unknown. Do this only if none of them is the leader. Otherwise, force ${name} to leave and join it again.`

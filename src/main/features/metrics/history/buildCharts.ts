@@ -14,7 +14,7 @@ export type Charts = Pick<MetricsHistory, 'times' | 'cpu' | 'memory' | 'disk' | 
 
 /**
  * Per-node series are named by node id.
- * @param cores scales task CPU to a percentage of the whole node
+ * @param cores the node's core count, used to convert task CPU usage to a percentage of the whole node
  */
 export function buildCharts({ times, lines }: HistoryData, subject: Subject, cores: number): Charts {
   const rows = (
@@ -29,7 +29,8 @@ export function buildCharts({ times, lines }: HistoryData, subject: Subject, cor
       const row = values[measure].map((value) => (Number.isNaN(value) ? null : rounded(value * factor)))
       const name = nameOf(key)
       const known = byName.get(name)
-      // A task that moved has a series on each node, and a start-first update briefly runs it twice.
+      // Sum series with the same name: a task that moved has a series on each node, and during a start-first update
+      // its old and new containers briefly run together.
       byName.set(name, known ? sumRows([known, row]) : row)
     }
     return byName

@@ -15,7 +15,7 @@ export interface History {
   add(batch: Batch): void
   /** @throws AppError `store.failed` if the history cannot be read. Live metrics do not depend on it. */
   read(connectionId: string, subject: Subject, range: HistoryRange): Promise<HistoryData>
-  /** Only one process may write, though several can read. */
+  /** Sets whether this process writes the history file. Only one process may write, though several can read. */
   setWrites(writes: boolean): void
   forget(connectionId: string): void
   /** Flushes unsaved data. */
@@ -23,7 +23,7 @@ export interface History {
 }
 
 const fileName = 'swarmdeck.metrics.db'
-/** A month of 100 services takes a few MB. With 10,000 tasks, the limit allows one day of per-minute data. */
+/** A month of history for 100 services takes a few MB. With 10,000 tasks, the limit allows one day of per-minute data. */
 const MAX_FILE_BYTES = 256 * 1024 * 1024
 /** A crashed worker is restarted at most this often. */
 const RESTART_DELAY_MS = 60_000

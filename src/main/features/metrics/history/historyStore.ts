@@ -11,7 +11,7 @@ import {
   type Subject,
 } from './series.ts'
 
-/** A time range of one series. `values` holds all slots of each measure in turn, with NaN for gaps. */
+/** A time range of one series. `values` holds all time slots of the first metric, then of the next. NaN marks a gap. */
 export interface Block {
   readonly grain: number
   readonly start: number
@@ -25,7 +25,7 @@ export interface StoredBlock extends Block {
 export interface BlockFile {
   /** The subject's blocks that end after `from`. */
   read(connectionId: string, subject: Subject, grain: number, from: number): StoredBlock[]
-  /** Gaps in a new block keep their stored values, which another process or an earlier run may have written. */
+  /** A gap in a block does not overwrite the stored value, which another process or an earlier run may have written. */
   write(connectionId: string, blocks: readonly StoredBlock[]): void
 }
 
@@ -74,7 +74,8 @@ export class HistoryStore {
       const line = lines.get(id) ?? { key, blocks: [] }
       lines.set(id, line)
       for (const [grain, { slotMs, keptMs, lasting }] of resolutions.entries()) {
-        // Skip slots much finer than the readings. They would only repeat values: 100 MB an hour for 10,000 services.
+        // Skip resolutions that are much finer than the poll interval. They would only repeat values, at a cost of
+        // 100 MB an hour for 10,000 services.
         if (to + keptMs < Date.now() || (!lasting && paceMs >= 2 * slotMs)) continue
         for (let slot = Math.floor(from / slotMs); slot * slotMs < to; slot++) {
           const ms = Math.min(to, (slot + 1) * slotMs) - Math.max(from, slot * slotMs)
@@ -107,7 +108,7 @@ export class HistoryStore {
         accumulate({ start, values, grain }, first, stepMs, line, isCovered)
       }
     }
-    // The last interval may have just started and still be empty.
+    // Drop the last point if it has no data, because its interval may have only just started.
     const last = count - 1
     const isEmpty = [...totals.values()].every(({ counts }) =>
       measures.every((_, measure) => counts[measure * count + last] === 0),
@@ -236,7 +237,7 @@ function addToSlot(line: Series, grain: number, slot: number, ms: number, values
   block.isDirty = true
 }
 
-/** Adds a block's values to the chart points they overlap, unless a finer resolution already covers those. */
+/** Adds a block's values to the chart points that they overlap. Skips points that already have finer-grained data. */
 function accumulate(
   { start, values, grain }: Block,
   first: number,

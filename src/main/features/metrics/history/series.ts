@@ -1,4 +1,4 @@
-// The history has one series for each node, service and task slot, with a few measures each.
+// The history has one series for each node, service and task slot. Each series stores several metrics (`measures`).
 
 /** The recorded metrics, in the order in which a block stores them. */
 export const measures = ['cpu', 'memory', 'networkIn', 'networkOut', 'disk'] as const
@@ -41,7 +41,7 @@ export type Subject =
   | { readonly kind: 'service'; readonly name: string }
   | { readonly kind: 'stack'; readonly name: string }
 
-/** A node's chart includes its tasks, a service's chart its tasks, and a stack's chart its services. */
+/** The chart of a node or service includes its tasks. The chart of a stack includes its services. */
 export function belongsTo({ kind, name, owner, nodeId }: SeriesKey, subject: Subject): boolean {
   if (subject.kind === 'node')
     return (kind === 'node' && name === subject.nodeId) || (kind === 'task' && nodeId === subject.nodeId)

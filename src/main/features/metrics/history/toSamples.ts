@@ -27,7 +27,7 @@ export function toSamples(
     ...services.flatMap((metrics): Sample[] => {
       const service = state.services.get(metrics.serviceId)
       if (service === undefined || metrics.measured === 0) return []
-      // Some nodes have not responded yet, so the service's total would be too low.
+      // Skip the service if some nodes have not responded yet, because its total would be too low.
       if (metrics.measured < metrics.running && polled.size < state.nodes.size) return []
       const { cpuPercent, memoryUsed, networkIn, networkOut } = metrics
       const values = nullsToNaN(cpuPercent, memoryUsed, networkIn, networkOut)

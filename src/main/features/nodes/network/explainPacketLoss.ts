@@ -85,7 +85,7 @@ const formatRuleLocation = (name: string, location: RuleLocation): string => {
   return `${name}, table ${family}${location.table}, chain ${location.chain}`
 }
 
-/** The cause must be the first sentence, because cluster health shows only that one. */
+/** The cause must be the first sentence, because cluster health shows only the first sentence. */
 function reasonOf(route: FailedRoute, found: BlockedRoute | null, rules: RuleSnapshots): string {
   const { from, to, proto, port, sent, isRefused, reverseWorks } = route
   const label = `${proto.toUpperCase()} ${port}`

@@ -46,7 +46,7 @@ interface TrackedCluster {
   readonly stored: StoredNetworkState
   readonly seenAt: number
   readonly triedAt: number
-  /** Ids and Docker versions of the ready nodes. `changedAt` is when they last changed, or null once tested. */
+  /** IDs and Docker versions of the ready nodes. `changedAt` is when this list changed, or null if a test has run since. */
   readonly members: string
   readonly changedAt: number | null
   readonly round: number
@@ -95,7 +95,7 @@ export class NetworkMonitor {
 
   async *watch(connectionId: string, signal: AbortSignal): AsyncGenerator<NetworkState> {
     const read = (): NetworkState => {
-      // The demo is tested only while the page is open.
+      // The demo swarm is tested only while a client is watching the network results.
       if ([...(this.#deps.getState(connectionId)?.nodes.values() ?? [])].some(isSimulated)) {
         this.#syncHealth(connectionId)
         if (this.#isDue(connectionId, Date.now(), 0)) void this.#startTest(connectionId, false)

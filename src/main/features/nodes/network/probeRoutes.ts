@@ -35,7 +35,7 @@ const MAX_PACKETS = 4000
 /**
  * Throws only the signal's reason.
  * @param times number of packets to send on a route
- * @param isRetry skips checking whether the kernel or a firewall refused a connection
+ * @param isRetry if true, does not determine whether a refused connection was refused by the kernel or a firewall
  */
 export async function probeRoutes<R extends NetworkRoute>(
   probers: Probers,

@@ -28,7 +28,7 @@ interface ServerRoute extends NetworkRoute {
   readonly target: ProbeServer
 }
 
-/** Sends fewer packets to a member's gossip port, because Docker logs every invalid one. */
+/** Sends fewer packets to the gossip port of a server that is in a swarm, because Docker logs every invalid packet. */
 const packetCountOf = (route: ServerRoute): number =>
   route.target.member && route.name === 'gossipUdp' ? 6 : 20
 

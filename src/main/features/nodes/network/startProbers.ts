@@ -14,7 +14,7 @@ export interface StartedProbers {
 const MAX_CONCURRENT_CONNECTS = 16
 const CONNECT_TIMEOUT_MS = 20_000
 
-/** @param signal stops all probe scripts. Only its abort reason is thrown. */
+/** Throws only if `signal` aborts, which also stops all probe scripts. */
 export async function startProbers(
   ids: readonly string[],
   hostOf: (id: string, signal: AbortSignal) => Promise<Host>,

@@ -44,7 +44,8 @@ export function findDropRule(
       place: resolveLocation(increased.place, after.frontend),
       isConfirmed: true,
     }
-  // No counter increased. Check the rules without counters for the port, or else report only the firewall tool.
+  // No counter increased. Among the rules that have no counter, look for a rule that names the port or the peer. If
+  // there is none, report only the firewall tool.
   const rulesWithoutCounters = candidates.filter(({ packets }) => packets === null)
   const matchingRule = pickBestRule(rulesWithoutCounters.filter(({ fit: score }) => score > 0))
   if (matchingRule !== undefined)
@@ -75,7 +76,7 @@ function scoreRule(rule: string, { port, peer, direction }: DroppedPackets): num
   if (ports.length > 0 && !isNamed) return null
   const addressPattern = direction === 'in' ? /(?:^|\s)(?:-s|saddr) (\S+)/ : /(?:^|\s)(?:-d|daddr) (\S+)/
   const other = addressPattern.exec(rule)?.[1]?.replace(/\/(32|128)$/, '')
-  // A subnet may contain the peer, but a different single address cannot match.
+  // Exclude a rule for a different single address. Keep a rule for a subnet, because the subnet may contain the peer.
   if (other !== undefined && other !== peer && /^[\d.]+$/.test(other)) return null
   return Number(isNamed) + Number(other === peer)
 }

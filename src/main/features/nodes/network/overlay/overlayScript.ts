@@ -15,7 +15,7 @@ export const serveScript = [
 
 export interface FetchResult {
   readonly address: string
-  /** `small`: only the small page arrived. */
+  /** `small` means that the small test page arrived but the large page did not, which indicates an MTU problem. */
   readonly result: 'whole' | 'small' | 'nothing'
 }
 

@@ -1,5 +1,5 @@
-// Starts a container on each node in a temporary overlay network and has it fetch from all the others. Failed
-// routes are retried until the Docker daemons have had time to discover each other.
+// Starts a container on each node in a temporary overlay network. Each container sends HTTP requests to all the
+// others. Failed routes are retried until the Docker daemons have had time to discover each other.
 import { AppError } from '../../../../../shared/errors.ts'
 import type { Engine } from '../../../../core/docker/engine.ts'
 import { execInContainer } from '../../../../core/docker/containerExec.ts'
@@ -154,7 +154,7 @@ async function probeFromTask(
 
 export const isWorking = ({ result }: OverlayPair): boolean => result === 'whole'
 
-/** Only large responses are lost. Neither waiting nor restarting Docker helps. */
+/** True if only large responses are lost. Neither waiting nor restarting Docker fixes that. */
 export const isMtuProblem = ({ result }: OverlayPair): boolean => result === 'small'
 
 /**

@@ -1,4 +1,4 @@
-// End-to-end network test: a container on each node fetches from all the others over a temporary overlay.
+// End-to-end network test: containers on all nodes send HTTP requests to each other over a temporary overlay network.
 import { AppError } from '../../../../../shared/errors.ts'
 import type { OverlayTest } from '../../../../../shared/model/networkTest.ts'
 import type { StepTools } from '../../../../core/actions/acceptedAction.ts'
