@@ -73,7 +73,7 @@ async function main(): Promise<void> {
     warnIfInsecure(options.listen, token)
     log('info', 'The browser host is ready', { address: host.address, version })
     const address = `${host.address}#token=${token}`
-    // Output that is not a terminal may go to the system journal, which other users can read.
+    // Avoid printing the token unless stdout is a terminal. It could end up in the system journal, which other users can read.
     const showToken = tokenFile === null || process.stdout.isTTY
     console.log(
       `Swarmdeck is ready at ${showToken ? address : `${host.address}, with the token in ${tokenFile}`}`,

@@ -1,4 +1,5 @@
-// Prometheus gauges for rules, alerts and backups. They come from Swarmdeck's own database, so they exist while a cluster is down.
+// Prometheus gauges for rules, alerts and backups. They are read from Swarmdeck's database, so they are available
+// even if a cluster is down.
 import type { Client } from '../../shared/contract/index.ts'
 import type { Alert } from '../../shared/model/alert.ts'
 import type { AutomationState } from '../../shared/model/automation.ts'
@@ -20,7 +21,7 @@ interface Gauge {
   readonly samples: (snapshot: AutomationSnapshot) => Sample[]
 }
 
-/** @param withBackups false for tokens that are limited to stacks, which may not list backups */
+/** @param withBackups false for stack-scoped tokens, which are not allowed to list backups */
 export async function readAutomation(
   client: Client,
   connectionId: string,

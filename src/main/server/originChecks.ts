@@ -1,5 +1,5 @@
 // Host and Origin checks for the browser host. Another website can make a browser send requests here, either
-// cross-origin or by pointing its own name at this computer (DNS rebinding). These headers reveal both.
+// cross-origin or by pointing its own name at this computer (DNS rebinding). The checks block both attacks.
 import { isIP } from 'node:net'
 
 const loopback = new Set(['127.0.0.1', 'localhost', '::1'])

@@ -63,13 +63,13 @@ interface Versioning {
   /** An example tag for error messages. */
   readonly example: string
   readonly isPostgres?: true
-  /** The leading number of the tag is an extension's version, as in `0.8.1-pg17`. */
+  /** True if the tag starts with the extension's version instead of the database's, as in `0.8.1-pg17`. */
   readonly isExtension?: true
 }
 
 const POSTGRES: Versioning = { majorParts: 1, twoPartsBefore: 10, example: '17', isPostgres: true }
 const POSTGRES_EXTENSION: Versioning = { ...POSTGRES, example: 'pg17', isExtension: true }
-/** For MySQL, MariaDB and MongoDB, the second number is part of the major version: 8.0 to 8.4 migrates data. */
+/** For MySQL, MariaDB and MongoDB, the major version has two numbers: upgrading 8.0 to 8.4 migrates the data. */
 const MYSQL: Versioning = { majorParts: 2, example: '8.4' }
 const MARIADB: Versioning = { majorParts: 2, example: '11.8' }
 const VERSIONING_BY_KIND = {

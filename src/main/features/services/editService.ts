@@ -88,7 +88,7 @@ function undoOf(
   const restoresAll = reversed.length === changes.length && isSame(applyEdits(after, reversed, names), before)
   if (!restoresAll) return { kind: 'service.rollback', service }
   const [previous, next] = [before, after].map((spec) => parseImage(imageOf(spec)).registry)
-  // Resend credentials if the registry changed, because the service no longer has the previous ones.
+  // If the edit changed the registry, the undo must resend the credentials for the original registry.
   return { kind: 'service.edit', service, changes: reversed, withRegistryAuth: previous !== next, stackFile }
 }
 
@@ -99,7 +99,7 @@ const mountsBefore = ({ from, to }: Extract<ServiceChange, { field: 'mounts' }>)
     return editedMount === undefined ? mount : { ...mount, was: editedMount.target }
   })
 
-/** Ignores platforms, because they are looked up again with the image. */
+/** Compares two specs without their platform lists, which are looked up again whenever the image changes. */
 const isSame = (one: RawSpec, other: RawSpec): boolean => {
   const [a, b] = [one, other].map((spec) =>
     stableStringify(
@@ -174,7 +174,7 @@ export function editPreview(action: EditAction, context: ServiceContext, names: 
   }
 }
 
-/** Removes the task count and update speed from the first consequence, because the preview headline shows them. */
+/** Removes the task count and update speed from the preview's first item, because the headline shows them. */
 const withoutPace = ([tasks, ...others]: readonly Consequence[]): Consequence[] =>
   tasks === undefined ? [] : [tasks.detail === '' ? tasks : consequence(tasks.tone, tasks.detail), ...others]
 

@@ -1,5 +1,5 @@
-// Commands in real containers on the manager, and on a worker whose SSH connection goes through a relay
-// that the test can break.
+// Tests running commands in real containers on a manager and a worker. The worker's SSH connection goes
+// through a relay that the test can disconnect.
 import { once } from 'node:events'
 import { connect, createServer, type Socket } from 'node:net'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'

@@ -188,7 +188,7 @@ function failureOf(end: CommandEnd, target: Target, action: ExecAction, output: 
 
 const withoutPeriod = (sentence: string): string => sentence.replace(/\.$/, '')
 
-/** @param mayBeRunning updated with the tasks in which the command may still be running */
+/** @param mayBeRunning output parameter that tracks the tasks in which the command may still be running */
 async function* runInTargets(
   action: ExecAction,
   targets: readonly Target[],

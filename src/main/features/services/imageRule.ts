@@ -122,8 +122,8 @@ export async function findReasonToSkip(
   // An automatic rollback clears the previous spec, so only the failed tasks still name the image.
   const hasFailed =
     isRollback && tasks.some((task) => task.phase === 'failed' && digestOf(task.image) === digestOf(image))
-  // Do not return to the previous image, unless this rule replaced that image. If the rule did, the publisher
-  // has moved the tag back, so the update is intended.
+  // Do not redeploy the previous image if a user or a rollback replaced it. If this rule replaced it, the
+  // publisher has since moved the tag back, so redeploying is correct.
   const wasReplaced =
     digestOf(previousImageOf(service)) === digestOf(image) && (isRollback || action.lastImage !== current)
   if (isExcluded || hasFailed || wasReplaced) {

@@ -1,4 +1,4 @@
-// A restart replaces every task without changing any settings. A job, or a service used as a job, runs once.
+// Restarts a service by replacing every task without changing any settings. Restarting a job runs it once.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import {

@@ -26,7 +26,7 @@ export async function rollbackService(
   action: RollbackAction,
   signal: AbortSignal,
 ): Promise<AcceptedAction> {
-  // Docker's own rollback could remove Placement, which crashes managers (see changeService.ts).
+  // Docker's native rollback could remove the spec's Placement field, which crashes managers (see changeService.ts).
   const { Spec: current, PreviousSpec: previousSpec } = await readService(engine, action.service, signal)
   const canUseNativeRollback = !previousSpec || !losesPlacement(current, previousSpec)
   const { before, warnings } = await changeService(

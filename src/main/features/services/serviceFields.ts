@@ -17,7 +17,7 @@ import {
   withPath,
 } from '../../../shared/util/json.ts'
 
-/** Keyed by name, such as `update_config.parallelism`. `compare` distinguishes values that display the same. */
+/** Fields by name, such as `update_config.parallelism`. Each value has display text and a `compare` string for diffing. */
 export type Fields = ReadonlyMap<string, FieldValue>
 export interface FieldValue {
   readonly shown: string

@@ -13,7 +13,7 @@ import { stableStringify } from '../../../shared/util/json.ts'
 type ChangeAction = ActionOf<'service.scale' | 'service.image' | 'service.edit'>
 
 interface Change {
-  /** Returns the new spec as the stack file would describe it. Throws if the change is not possible. */
+  /** Returns the new spec, before `image.applyTo` is applied. Throws if the change is not possible. */
   readonly apply: (spec: RawSpec) => RawSpec
   /** Returns null if there is nothing to undo. */
   readonly undo: (before: RawSpec, after: RawSpec) => Action | null

@@ -1,5 +1,5 @@
-// Deletes a setup's passwords and passphrases when it finishes, since the saved connections have their own copies.
-// They are copied back if the setup is rerun or undone.
+// Deletes a setup's passwords and passphrases when the setup finishes, because the saved connections have copies.
+// The credentials are restored from those connections if the setup is rerun or undone.
 import { machineEndpoint, type SetupMachine } from '../../../shared/model/setup.ts'
 import { hopsOf, canReuseSecret } from '../../core/store/endpointSecrets.ts'
 import { owners } from '../../core/store/secrets.ts'

@@ -70,7 +70,7 @@ export async function saveSecrets(
         machineEndpoint(updatedMachine, choices.shared),
       )
   }
-  // Save per-server secrets last, because saving a shared secret deletes them.
+  // Save the shared secrets first, because saving a shared secret deletes the per-server secrets.
   for (const each of given) if (each.machineId === null) await saveSecret(secrets, id, choices, each)
   for (const each of given) if (each.machineId !== null) await saveSecret(secrets, id, choices, each)
 }

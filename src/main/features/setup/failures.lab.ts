@@ -79,7 +79,7 @@ describe.skipIf(!canStartLab)('a setup with failures, on the lab', () => {
 
   it.each([
     ['a power loss on the second manager that breaks the quorum', 'node2', 'kill', 'start'],
-    // The outage can fall between the join request and the certificate, which leaves an orphaned node.
+    // An outage after the join request but before the node certificate is issued leaves an orphaned node.
     ['a network outage', 'node3', 'cut', 'heal'],
   ])(
     'stops after %s, names the server, and resumes once it is back',

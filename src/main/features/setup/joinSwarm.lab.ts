@@ -26,7 +26,7 @@ describe.skipIf(!canStartLab)('adding servers to a swarm, on the lab', () => {
     swarmdeck = await startSetupInstance(folder)
     const saved = { name: 'old', readOnly: false, endpoint: lab.ssh('node1') }
     connectionId = (await swarmdeck.clusters.add(saved)).id
-    // The cluster connection pins node1's host key, and a custom route pins node2's.
+    // Trust node2's host key by saving a node connection. The cluster connection already trusts node1's key.
     const nodeId = await lab.exec('node2', 'docker', 'info', '--format', '{{.Swarm.NodeID}}')
     await swarmdeck.clusters.get(connectionId).feed.synced(signal)
     await swarmdeck.nodeLinks.set(connectionId, nodeId.trim(), lab.ssh('node2'), signal)

@@ -100,7 +100,7 @@ export function planSteps(
       machineId: null,
       title: 'Turn autolock on',
       commands: ['docker swarm update --autolock=true'],
-      // Must wait until all managers have joined. See run/autolock.ts.
+      // Autolock must not be turned on until all managers have joined. See run/autolock.ts.
       needs: [verifyStepId],
     })
   }

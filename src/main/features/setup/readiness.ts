@@ -18,7 +18,7 @@ export interface ReadinessInput {
   readonly connectionId: string | null
   readonly choices: SetupChoices
   readonly checks: readonly MachineCheck[]
-  /** `checks` without cross-server findings. Roles are recommended from these, since probes depend on roles. */
+  /** `checks` without the cross-server findings. Used to recommend roles, because those findings depend on the roles. */
   readonly localChecks: readonly MachineCheck[]
   readonly checking: boolean
   readonly reach: readonly ReachProbe[]

@@ -215,13 +215,16 @@ function createProximityScore(fixed: readonly string[]): (address: string) => nu
   return (address) => networksOf(address).reduce((sum, network) => sum + (counts.get(network) ?? 0), 0)
 }
 
-/** Returns a filter for addresses on the servers' common network, preferring a private one. Accepts all if there is none. */
+/**
+ * Returns a filter for addresses on a network that all servers share, preferring a private network. If they
+ * share no network, the filter accepts every address.
+ */
 function createNetworkFilter(machines: readonly Machine[]): (address: string) => boolean {
   const publicOf = (addresses: Addresses): Addresses => addresses.filter((each) => !isPrivate(each.address))
   const kinds = [
     // Every cloud allocates private networks from 10.0.0.0/8, so a shared first octet means nothing.
     { among: machines.map(({ addresses }) => privateOf(addresses)), least: 2 },
-    // Routed private networks, such as 10.1.0.5 and 10.2.0.5, are better than the addresses of a VPN.
+    // Skip other shared networks, such as a VPN, if the private ones are routed (10.1.0.5 to 10.2.0.5).
     ...(areRouted(machines)
       ? []
       : [{ among: machines.map(({ addresses }) => publicOf(addresses)), least: 1 }]),
@@ -250,7 +253,7 @@ function areRouted(machines: readonly Machine[]): boolean {
   return !blocks.includes(null) && new Set(blocks).size === 1
 }
 
-/** If the servers share several networks, picks the one with the most default routes. */
+/** If the servers share several networks, picks the network that the most servers use for their default route. */
 function findCommonNetwork(machines: readonly Addresses[], width: Width): string | null {
   const seen = new Map<string, { machines: number; defaultRoutes: number }>()
   for (const addresses of machines) {
@@ -271,7 +274,7 @@ function findCommonNetwork(machines: readonly Addresses[], width: Width): string
   return candidates[0]?.[0] ?? null
 }
 
-/** Includes private addresses on a public interface only if there are no others. */
+/** Returns the private addresses. Addresses on a public interface are used only as a fallback. */
 function privateOf(addresses: Addresses): Addresses {
   const all = addresses.filter(({ address }) => isPrivate(address))
   const dedicated = all.filter((each) => !isOnPublicInterface(each, addresses))

@@ -77,7 +77,7 @@ export class SetupChecks {
     return codes.includes('ssh.secretNeeded') || codes.includes('ssh.passphraseNeeded')
   }
 
-  /** If the server is in a saved cluster, adds the cluster's name to the finding and removes the fix that leaves the swarm. */
+  /** If the server belongs to a saved cluster, names that cluster in the finding and does not offer to leave the swarm. */
   #withSwarmNamed(check: Setup['checks'][number]): Setup['checks'][number] {
     const swarmId = check.facts?.swarm.clusterId ?? null
     const found = check.findings.find(({ about, severity }) => about === 'swarm' && severity === 'blocking')
@@ -97,7 +97,7 @@ export class SetupChecks {
     return { ...check, findings: check.findings.map((each) => (each === found ? named : each)) }
   }
 
-  /** Lists servers whose password was never entered or that asked for a password or passphrase. */
+  /** Lists servers that have no saved password, or that prompted for a password or passphrase during the check. */
   #secretsMissing(): string[] {
     const prompted = this.checker.localChecks.filter(({ machineId }) => this.lacksSecret(machineId))
     const notProvided = machinesWithoutSecret(

@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
 import { setupChoices, swarmOptions, defaultVerifyImage } from '../../../shared/model/setup.ts'
 
-/** Fixed when the run starts, so that a later check cannot change it. */
+/** A server's settings, frozen when the run starts so that a later check cannot change them. */
 export const machineSpec = z.object({
   id: z.string(),
   /** The hostname. */
@@ -35,7 +35,7 @@ export const runSpec = z.object({
   doors: z.array(z.string()).default([]),
   /** Node IDs by server ID, for servers that have joined. */
   nodeIds: z.record(z.string(), z.string()),
-  /** `added` is true if this setup created the connection. Otherwise, `nameBefore` holds its previous name. */
+  /** `added` is true if this setup created the connection. Otherwise, `nameBefore` is the connection's original name. */
   connection: z.object({ id: z.string(), added: z.boolean(), nameBefore: z.string().optional() }).nullable(),
 })
 export type RunSpec = z.infer<typeof runSpec>

@@ -33,7 +33,7 @@ export interface MachineSetup {
   }
   /** The names of the servers that an undo would remove. */
   machinesToRemove(): readonly string[]
-  /** Throws `setup.notReady` or `setup.running`. `connectionId` is the existing swarm or the first server. */
+  /** `connectionId` is the connection to the existing swarm, or to a new swarm's first server. Throws `setup.notReady` or `setup.running`. */
   add(without: readonly string[], connectionId: string): AcceptedAction
   remove(): AcceptedAction
 }
@@ -100,7 +100,7 @@ export class SetupRunner implements MachineSetup {
     const { scene: planned, repairs } = this.#plan(skippedIds)
     const spec = { ...planned, connection: planned.connection ?? { id: connectionId, added: false } }
     this.#assertMachinesAvailable(spec)
-    // The servers are not in use until the setup has finished.
+    // Stopping tasks is safe until the setup has finished, because the servers are not in use yet.
     const mayStopTasks = this.#state.document.ended !== 'done'
     this.#start({ scene: spec, connectionId, isUndoing: false })
     const roots = new Map(

@@ -77,7 +77,7 @@ export class SetupState {
   }
 }
 
-/** Removes servers from a run. If the swarm was created on one of them, the next manager creates a new swarm. */
+/** Removes servers from a run. If one of them created the swarm, the next manager in the list will create a new swarm. */
 export function withoutMachines(
   isRemoved: (machineId: string) => boolean,
   { scene: spec, begun }: Pick<SetupDocument, 'scene' | 'begun'>,

@@ -1,4 +1,4 @@
-// Objects that already exist when a deploy tries to create them.
+// Tests how a deploy handles objects that already exist when it tries to create them.
 import { describe, expect, it } from 'vitest'
 import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { applyObject, createNetwork } from './applyObjects.ts'

@@ -16,7 +16,7 @@ let fake: FakeEngine | undefined
 afterEach(() => fake?.close())
 
 /**
- * Updates a service that was planned as web:1 at version 1 to `image`.
+ * Updates a service to `image`. At planning time, the service ran web:1 and its spec version was 1.
  * @param concurrentUpdates the version and spec that someone else writes just before each request arrives
  */
 async function update(concurrentUpdates: ReadonlyArray<readonly [number, Json]>, image = 'web:2') {

@@ -24,9 +24,9 @@ import { parseLiveService, type LiveService } from './liveStack.ts'
 export interface ApplyServiceOptions {
   readonly wanted: DesiredService
   readonly ids: ObjectIds
-  /** X-Registry-Auth. If undefined, the service keeps its credentials, provided its registry stays the same. */
+  /** The X-Registry-Auth header. If undefined, the service keeps its credentials unless its registry changes. */
   readonly registryAuth: string | undefined
-  /** Reads the current list, because the deploy may have just created the stack's networks. */
+  /** Fetches the current networks, because the deploy may have just created some. */
   readonly networks: () => Promise<NetworkNames>
 }
 

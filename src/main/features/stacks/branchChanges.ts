@@ -66,7 +66,8 @@ export class BranchChanges {
   }
 
   /**
-   * After a rollback, compares against the rejected commit, so that it is not automatically deployed again.
+   * After a rollback, compares the branch with the commit that was rolled back, so that this commit is not
+   * automatically deployed again.
    * @param history newest first
    */
   async news(

@@ -24,7 +24,10 @@ export function loadStackRequests(source: StackSource, stack: string): StackRequ
   return file === null ? null : stackRequests(file, stack, apiVersion)
 }
 
-/** `create` means only in `right`, `remove` only in `left`. A field's `now` is from `left`, `after` from `right`. */
+/**
+ * Objects only in `right` are marked `create`, and objects only in `left` are marked `remove`. For each field,
+ * `now` is the value in `left` and `after` is the value in `right`.
+ */
 export function compareRequests(left: StackRequests, right: StackRequests): PlanItem[] {
   const [a, b] = [indexObjects(left), indexObjects(right)]
   return [...new Set([...b.keys(), ...a.keys()])].flatMap((key) => {

@@ -1,4 +1,5 @@
-// A rule deploys a real repository to the demo engine. Most services have no replicas, so their deploys finish at once.
+// Tests an automation rule that deploys a real Git repository to the demo cluster. Most services have no
+// replicas, so that deploys finish immediately.
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest'
 import { action, type ActionInput } from '../../../shared/actions/index.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
@@ -163,7 +164,7 @@ it('follows a moved file, and keeps variables, secrets and edits', async () => {
 
   await run({ kind: 'stack.deployNewest', stack, from: { path: 'apps' } })
   expect(await liveFile()).toBe(before)
-  // A rollback restores the files, but not the old path.
+  // A rollback restores the old files, but the stack keeps tracking the new path in the repository.
   await run({ kind: 'stack.restore', stack, revision: first?.id ?? '' })
   repository.commit('Update', { 'apps/stack.yml': file('web:2') })
   await runRule()

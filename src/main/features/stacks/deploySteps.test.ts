@@ -145,7 +145,7 @@ it('stops sending after an error, and reports the outcome of in-flight requests'
     if (name === 'lost') return { status: 500, body: { message: 'context deadline exceeded' } }
     await wait(100)
     if (name === 'bad') return { status: 400, body: { message: 'invalid mount' } }
-    // Longer than the service poll interval.
+    // Delay the response for longer than the service poll interval.
     if (name === 'slow') await wait(1500)
     if (name === 'slow') isSent = true
     return { status: 201, body: { ID: `id-${name}` } }

@@ -1,5 +1,5 @@
 // Deploys in the same order as the Docker CLI: networks, secrets and configs, services, then pruning.
-// Independent steps run in parallel, and each service is watched for convergence while later ones are sent.
+// Independent steps run in parallel. The deploy does not wait for a service to converge before sending the next.
 import { AppError } from '../../../shared/errors.ts'
 import type { StepStatus, StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
@@ -30,7 +30,7 @@ import { groupInPortOrder, retryUntilPortFree, findPortOwners } from './portHand
 import type { DeployRecorder } from './recordDeploy.ts'
 
 /**
- * Stops sending after the first error, and reports which steps were applied.
+ * Sends no more requests after the first error, and reports which steps were applied.
  * @param existingIds IDs of the swarm's secrets and configs, by name
  * @param callbacks called for each secret or config that Docker accepts, and when a service's registry
  * credentials change
@@ -192,7 +192,7 @@ class TrackedRequest {
     this.title = title
   }
 
-  /** Retries after a reconnect. Returns null if it was stopped before a response arrived. */
+  /** Sends the request, retrying after a reconnect. Returns null if the deploy is stopped before a response arrives. */
   async *send<T>(
     tools: StepTools,
     stop: AbortSignal,

@@ -1,5 +1,5 @@
-// Files opened from a revision inherit its variables. The values stay in the main process, and apply unless
-// the renderer overrides them.
+// Stack files opened from a revision inherit that revision's variables. The values stay in the main process,
+// and apply unless the renderer overrides them.
 import { AppError } from '../../../shared/errors.ts'
 import type { StackCheck, StackSource } from '../../../shared/model/stack.ts'
 import { dotEnvOf } from '../../core/compose/load/loadFiles.ts'

@@ -1,5 +1,5 @@
-// Queries each node for facts that managers do not have: the stack's volumes, and containers that use its
-// published ports. Slow nodes are skipped.
+// Queries each node for information that managers do not have: the stack's volumes, and containers that already
+// use the stack's published ports. Slow nodes are skipped.
 import type { ActionTools, FoundVolume, VolumesByNode } from '../../core/actions/tools.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { stackOf } from '../../core/docker/fieldSchemas.ts'
@@ -33,11 +33,11 @@ export interface NodeQuery {
   readonly volumes: ReadonlySet<string>
   /** For example, `80/tcp`. */
   readonly ports: ReadonlySet<string>
-  /** Only these nodes; all if omitted. */
+  /** The nodes to inspect. Defaults to all nodes. */
   readonly nodeIds?: readonly string[] | undefined
 }
 
-/** Lists the containers of every ready node, and its volumes if the stack has any. Never throws. */
+/** Lists the containers on every ready node. Also lists volumes if the stack uses any. Never throws. */
 export async function inspectNodes(
   state: ClusterState,
   stack: string,

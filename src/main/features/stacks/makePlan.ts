@@ -71,8 +71,8 @@ export interface PlanOptions {
   /** False in a rollback, because secret values are not stored. */
   readonly hasSecretValue: (name: string) => boolean
   /**
-   * Whether Swarmdeck deployed the secret with this data, or the service with these registry credentials.
-   * Returns null if unknown.
+   * Returns true if `data` matches the value that Swarmdeck last deployed, or null if unknown. `data` is the
+   * content for a secret ID, or the registry credentials for a service ID.
    */
   readonly isSameSecret: (id: string, data: string) => boolean | null
   /** The revision whose images should be pinned. */
@@ -239,7 +239,7 @@ export async function makePlan(
     },
     signal,
   )
-  // Do not offer to pin the running service, because this deploy would overwrite the constraint.
+  // Do not offer to pin the running service to a node, because this deploy would overwrite the constraint.
   const dataRisks = assessments.flatMap(({ risks }) => risks).map((risk) => ({ ...risk, pin: undefined }))
   const items = [
     ...networks.items,
@@ -330,7 +330,7 @@ async function withStartingTasks(
   }
 }
 
-/** Finds services that the files would revert from a rotated secret or config to an older version. */
+/** Finds services that use a rotated secret or config while the stack files still refer to an older version. */
 
 export function findOlderObjects(
   items: readonly PlanItem[],

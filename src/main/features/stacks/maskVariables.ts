@@ -10,8 +10,8 @@ import { MASKED_VALUE } from '../services/index.ts'
 const trivialValues = /^(?:\d{0,3}|true|false|yes|no|on|off)$/i
 
 /**
- * Covers both `.env` and `source.env`. Sorted longest first, because one value may contain another.
- * @param sources in their stored form
+ * Collects secret values from `.env` and `source.env`, longest first because one value may contain another.
+ * @param sources stack sources as returned by `toStoredSource`
  */
 export function findSecretValues(sources: readonly StackSource[]): string[] {
   const values = sources.flatMap((source) => {

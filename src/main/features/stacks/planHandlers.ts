@@ -159,7 +159,7 @@ export function stackPlanHandlers({
         return { source: await readNewestSource(context, request, signal) }
       const { template } = deployedSource
       const inherited = withInheritedVariables(deployedSource, stacks)
-      // Fail if variables were lost. The template would generate a new password that the database would reject.
+      // Fail if the saved variables were lost. Otherwise, the template would generate a new, wrong database password.
       if (inherited.lost !== null && inherited.lost.revision !== null)
         assertNoLostVariables(inherited.lost, new Set(inherited.lost.names), { variables: [] })
       const source = await upgradeTemplate(

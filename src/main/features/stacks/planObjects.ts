@@ -77,7 +77,7 @@ interface PlannedObject {
   readonly isUnknown?: boolean
 }
 
-/** Docker would reject an invalid size only partway through the deploy. Objects with a driver have no data. */
+/** Checks the size up front, because Docker would reject it only partway through the deploy. Skips objects with a driver, which have no data. */
 function checkSize(kind: DesiredObject['kind'], name: string, body: Json): PlanFinding | null {
   const bytes = Buffer.byteLength(textOf(body['Data']), 'base64')
   if (body['Driver'] !== undefined || (bytes > 0 && bytes <= MAX_OBJECT_BYTES[kind])) return null

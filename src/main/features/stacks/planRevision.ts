@@ -12,7 +12,7 @@ export interface PlanRevisionOptions {
   readonly stack: string
   /** The revision's ID. */
   readonly revision: string
-  /** By default, pruning is enabled only if it would remove nothing but services that later revisions added. */
+  /** By default, pruning is enabled only if every service to be pruned was added by a later revision. */
   readonly prune?: boolean | undefined
   /** Defaults to the setting that the target revision was deployed with. */
   readonly resolveImage?: StackPlan['resolveImage'] | undefined

@@ -76,7 +76,7 @@ export function planServices(
       live: existing,
       changes,
       image,
-      // Use the image in the final spec. Without a lookup, it may be a live image that someone changed manually.
+      // Use the image from the final spec, not the file: without a registry lookup, a manually changed image may be kept.
       keepsLogin: keepsCredentials(existing, imageOf(spec), found),
       ...(found?.failure !== undefined && { lookupError: found.failure.reason }),
     }
@@ -89,7 +89,7 @@ export function planServices(
   }
 }
 
-/** Automatic deploys rerun a failed job, so that they do not succeed with a migration missing. */
+/** Automatic deploys rerun a failed job. Otherwise, a deploy could succeed although its migration never completed. */
 function isFailedJob({ id, status }: LiveService, { services, tasks }: ClusterState): boolean {
   if (status.runs === null || status.running > 0 || services.get(id)?.health === 'complete') return false
   const newest = [...tasks.values()]

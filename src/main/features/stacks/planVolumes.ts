@@ -175,7 +175,7 @@ function findLocations(
     .toSorted((a, b) => byName(a.hostname, b.hostname))
 }
 
-/** Returns the differing option keys, plus `password` if the masked passwords differ. Empty if external. */
+/** Returns the keys of the options that differ, plus `password` if the passwords differ. Empty for an external volume. */
 function differences({ asked, passwordMark }: DesiredVolume, found: FoundVolume): string[] {
   if (asked === null) return []
   const keys = Object.keys({ ...asked, ...found.options }).filter((key) => asked[key] !== found.options[key])
@@ -236,7 +236,7 @@ function shareNote(locations: readonly VolumeLocation[]): string {
   return `A share on ${names(locations.filter(isShare))}${rest}`
 }
 
-/** Warns about nodes that lack an external share volume. They would create an empty local volume instead. */
+/** Warns about nodes that lack the external volume for a network share. Docker would create an empty local volume there. */
 function findMissingShare(
   { name, services }: DesiredVolume,
   share: VolumeLocation,

@@ -73,7 +73,7 @@ export async function recordDeploy(
     newest.revision.outcome === 'converged' &&
     isSameSource(history, document.source)
   ) {
-    // If the stored variables were lost, save the values that the user entered again.
+    // If the stored variables were lost, save the values that the user just reentered.
     if (stacks.variables.get(newest.revision.id, newest.document.variables) === null)
       await stacks.variables.save(newest.revision.id, source.env)
     const save = saveFingerprints(newest.revision.id)
@@ -147,7 +147,7 @@ async function* recordOutcome(
       write(outcome, detail)
       await saveFingerprints()
     } catch {
-      // Swarmdeck is shutting down. After a restart, the revision is reported as detached.
+      // Saving fails if Swarmdeck is shutting down. After a restart, the revision's outcome is shown as `detached`.
     }
   }
   try {

@@ -1,4 +1,4 @@
-// Removing a stack whose objects are partly used by other services.
+// Tests removing a stack when services outside the stack use some of its objects.
 import { afterEach, expect, it } from 'vitest'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
 import type { StepStatus } from '../../core/actions/acceptedAction.ts'

@@ -179,7 +179,7 @@ export function removeNetworksStep(
   }
 }
 
-/** The connected engine may briefly keep a removed network, and its name cannot be reused until then. */
+/** How long to wait for Docker to stop listing a removed network. Until then, its name cannot be reused. */
 const NETWORK_RELEASE_TIMEOUT_MS = 20_000
 
 async function stillListed(

@@ -13,8 +13,8 @@ const fingerprintOf = (image: string): string | undefined =>
   digestsOf(serviceFields(withPath({}, imagePath, image)))['image']
 
 /**
- * Returns the image that a revision deployed, by service name, omitting unknown images. Older releases stored
- * only a fingerprint, which is matched against the images that the service is known to have used.
+ * Returns the images that a revision deployed, by service name. Unknown images are omitted. Older Swarmdeck
+ * releases stored only a hash of each image, which is matched against the service's image history.
  * @param uses the image history of all services
  */
 export function findRevisionImages(

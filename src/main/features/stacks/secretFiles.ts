@@ -18,9 +18,9 @@ export function secretFilesOf({ read }: ComposeFile, source: StackSource): strin
 }
 
 /**
- * Keeps only files that are used by something other than a secret. Unreferenced files are dropped, since they may
- * be left over from a secret that is now external. In the result, `kept` lists the omitted secret files, and
- * `env` must be stored encrypted.
+ * Prepares stack files for storage by dropping files that only secrets use. Also drops unreferenced files, which
+ * may be left over from a secret that is now external. In the result, `kept` lists the dropped secret files.
+ * The caller must encrypt `env` before storing it.
  */
 export function toStoredSource(source: StackSource, file: ComposeFile): StackSource {
   const secretPaths = secretFilesOf(file, source)
@@ -35,7 +35,7 @@ export function toStoredSource(source: StackSource, file: ComposeFile): StackSou
         .map((each) => textOf(each).trimEnd()),
     )
   const [secrets, unreferenced] = [contents(true), contents(false)]
-  // A value that matches an unreferenced file counts as secret only if the variable's name suggests it.
+  // If a value equals the content of an unreferenced file, it is secret only if its variable has a secret-like name.
   // A multiline value is always treated as a private key.
   const isSecret = (name: string, value: string): boolean =>
     value !== '' &&
@@ -61,7 +61,7 @@ export function withoutSecrets(source: StackSource, secretFiles: readonly string
 const textOf = (file: StackFile): string => Buffer.from(bytesOf(file)).toString()
 
 /**
- * Replaces `NAME=secret` with `NAME`, because a secret created from a variable has its value in `.env` too.
+ * Replaces `NAME=secret` with `NAME` in `.env`, which would otherwise expose secrets created from variables.
  * A bare name takes its value from the environment, both in `.env` and in an env_file.
  */
 function redactDotEnv(

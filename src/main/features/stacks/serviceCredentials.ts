@@ -7,8 +7,9 @@ import type { LiveService } from './liveStack.ts'
 import type { LookedUpImage } from './lookUpImages.ts'
 
 /**
- * Whether the service should keep its registry credentials, which may be newer than Swarmdeck's (for example, from
- * CI). Swarmdeck sends its own only if the registry just accepted them, the repository changes or the service is new.
+ * Whether the service should keep its current registry credentials, which may be newer (for example, set by CI).
+ * Swarmdeck sends its saved credentials only if the registry just accepted them, the image repository
+ * changes, or the service is new.
  * @param image the image that will be deployed
  * @param found null if the image was not looked up
  */

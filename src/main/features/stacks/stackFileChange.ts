@@ -44,7 +44,7 @@ export interface FileChange {
 }
 
 interface SourceChange extends FileChange {
-  /** The revision's variables and those that the change adds. They must stay out of previews. */
+  /** The revision's variables plus any that this change adds. Never include them in a preview. */
   readonly env: Readonly<Record<string, string>>
 }
 
@@ -94,7 +94,7 @@ async function prepareChange(
   return { ...applyChangeToFile(source, live, [before, after]), from, swarmId, networks }
 }
 
-/** Returns the variables that replace share passwords in the edited file. Errors: `stack.fileUnchanged`. */
+/** Returns the network share passwords that the edited file refers to, by variable name. Errors: `stack.fileUnchanged`. */
 function sharePasswords(stack: string, spec: RawSpec, { now, after }: FileChange): Record<string, string> {
   return Object.fromEntries(
     listOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Mounts')).flatMap((mount) => {
@@ -112,7 +112,7 @@ function sharePasswords(stack: string, spec: RawSpec, { now, after }: FileChange
   )
 }
 
-/** Saves the changed files as a new revision, whose outcome will be that of the service update. */
+/** Saves the changed files as a new revision. The result of the service update becomes the revision's outcome. */
 export async function saveChangedFile(
   { from, swarmId, networks, env, path, after: text }: PreparedChange,
   { stacks, caller }: Pick<StackActionTools, 'stacks' | 'caller'>,

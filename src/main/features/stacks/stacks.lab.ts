@@ -358,7 +358,7 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
 
     await clean()
     await eventually(() => void byCli())
-    // Docker keeps updating a service, and its version, until its tasks are running.
+    // Wait for the tasks to run, because Docker keeps incrementing the service's version until then.
     await eventually(() =>
       expect(docker('service', 'ls', '--filter', 'name=labst_web', '--format', '{{.Replicas}}')).toBe('2/2'),
     )

@@ -64,7 +64,7 @@ export function checkUnattendedPlan(
     if (versionError !== null)
       throw deployBlockedError(plan.stack, 'majorVersion', versionError.message, versionError.hint)
     const isJobRunning = current !== undefined && runsToCompletion(current) && current.running > 0
-    // Do not wait for a running job if the commit changes that job: it may be the fix for a hanging run.
+    // Wait for a running job only if the commit leaves it unchanged, because the commit may fix a hanging job.
     const isUnrelated = settingsOf(pending.digests[name]) === settingsOf(lastRevision.document.digests[name])
     if (service.changes && isJobRunning && isUnrelated)
       throw new AppError(
@@ -95,7 +95,7 @@ function repeatsRollback(
   const image = imageOf(spec)
   const isNewImage = image !== imageOf(live.spec)
   const wasDeployed = document.images[name] === image
-  // Any later update, such as scaling, resets Docker's update status.
+  // Check the revision's outcome first, because any later update, such as scaling, resets Docker's update status.
   if (wasDeployed && isNewImage && revision.outcome === 'rolledBack') return true
   if (services.get(live.id)?.update.state.startsWith('rollback') !== true) return false
   if (wasDeployed && revision.outcome !== 'converged') return true
@@ -115,7 +115,8 @@ function repeatsEarlierRollback(
     (each) => ['converged', 'rolledBack'].includes(each.revision.outcome) && matches(each),
   )
   if (history[index]?.revision.outcome !== 'rolledBack') return false
-  // The outcome covers the whole stack. If this service still runs the update, another service was rolled back.
+  // A revision's outcome covers the whole stack. If this service still runs that revision, the rollback
+  // affected a different service.
   if (imageOf(spec) === imageOf(live.spec) && history.slice(0, index).every(matches)) return false
   const baseline = history.slice(index).find(({ revision }) => revision.outcome === 'converged')
   return baseline === undefined || !matches(baseline)

@@ -56,7 +56,7 @@ export const parseKeptPaths = (stdout: string): string[] => parsePrefixedPaths(s
 /** Paths that `unpackScript` removed because they are no longer sent. */
 export const parseRemovedPaths = (stdout: string): string[] => parsePrefixedPaths(stdout, REMOVED_PREFIX)
 
-/** Longer lists appear in full only in the log. */
+/** The maximum number of files to name in a message. The log has the full list. */
 export const MAX_LISTED_FILES = 3
 
 /** For example `a, b and c` or `a, b, c and 2 more`. */

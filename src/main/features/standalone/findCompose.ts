@@ -16,7 +16,7 @@ export interface ComposeCli {
   readonly preamble: string
 }
 
-/** Compose v1 reached end of life in 2023. It needs the files to take a project down and rejects newer keys. */
+/** Compose v1 reached end of life in 2023. It needs the Compose files for `down`, and rejects newer Compose keys. */
 export const isComposeV1 = ({ version }: Pick<ComposeCli, 'version'>): boolean => version.startsWith('1.')
 
 /**

@@ -15,7 +15,7 @@ import { isRecord, listOf, recordOf } from '../../../shared/util/json.ts'
 
 /** Archive entry that lists the paths services can write to, one per line. Not included in the file count. */
 export const mountsFile = '.swarmdeck.mounts'
-/** Archive entry that lists `keptPaths` in the same format. */
+/** Archive entry that lists `keptPaths`, one per line. */
 export const keepListFile = '.swarmdeck.stays'
 
 export interface ProjectBundle {
@@ -34,7 +34,7 @@ export interface ProjectBundle {
   readonly profiles: readonly string[]
   /** Images to pull, including the base images of builds in the folder. */
   readonly images: readonly string[]
-  /** Dockerfile paths relative to the project folder, which may not exist. `.` marks an inline or external Dockerfile. */
+  /** Dockerfile paths relative to the project folder. The files may not exist. `.` marks an inline or external Dockerfile. */
   readonly dockerfiles: readonly string[]
   readonly files: number
   readonly bytes: number

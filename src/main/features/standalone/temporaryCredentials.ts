@@ -25,8 +25,8 @@ export function findSavedCredentials(
 }
 
 /**
- * Merges the credentials into the host user's config.json. Rejected credentials are skipped, so that they do not
- * override the host's own. The result contains secrets and must only be sent over stdin.
+ * Returns the host user's config.json with the saved credentials merged in. Skips credentials that the registry
+ * rejects, so that they do not override the host's. The result contains secrets: send it only over stdin.
  * @param log never receives secrets
  * @returns null if no credentials remain. Throws shell errors and the signal's reason.
  */
@@ -88,8 +88,8 @@ function mergeCredentials(hostConfig: string, logins: readonly RegistryAuthConfi
   for (const { serveraddress, username = '', password = '', identitytoken } of logins) {
     const auth = Buffer.from(`${username}:${password}`).toString('base64')
     auths[serveraddress] = identitytoken === undefined ? { auth } : { auth, identitytoken }
-    // With a credential helper, Docker ignores `auths` unless the registry's helper name is empty. Compose v1
-    // fails to build with an empty name, so set it only if there is a helper to override.
+    // Docker ignores `auths` if a credential helper is configured. An empty helper name disables the helper for
+    // this registry, but breaks builds in Compose v1, so set it only if a helper is configured.
     if (config['credsStore'] || credHelpers[serveraddress]) credHelpers[serveraddress] = ''
   }
   return JSON.stringify({ ...config, auths, credHelpers })

@@ -13,9 +13,10 @@ export interface NodeRef {
 const TIMEOUT_MS = 12_000
 
 /**
- * Returns the volume to use. With no copy and no options, an existing volume is reused, which is how a migration
- * is undone. Errors: `input.invalid` for `name` if a node has the volume with other options, or if a node in
- * `copiedOn` has it at all. Connection errors are thrown only for nodes in `copiedOn`.
+ * Returns the volume to migrate to. If the request copies no data and sets no options, an existing volume is
+ * reused, which is how a migration is undone.
+ * Errors: `input.invalid` for `name` if the volume exists with different options on any node, or exists at all
+ * on a node in `copiedOn`. Connection errors are thrown only for nodes in `copiedOn`.
  */
 export async function checkVolumeName(
   requested: VolumeSpec,

@@ -38,7 +38,7 @@ export async function* copyData(
     ReadOnly,
     VolumeOptions: { NoCopy: true },
   })
-  // An anonymous volume is removed with its container, so a check leaves nothing on the node.
+  // A dry run uses an anonymous volume, which is removed with its container and so leaves nothing on the node.
   const anonymous = {
     Type: 'volume',
     Target: '/to',

@@ -10,16 +10,16 @@ export type CopyMode = 'check' | 'copy' | 'verify'
 /** Arguments: the source folder, the target folder, a unique name for the probe file, and the `CopyMode`. */
 const script = [
   'from=$1 to=$2 probe=$3 mode=$4',
-  // The same export looks like two file systems if it is mounted by another server name or with other options, and
-  // cp would then truncate each file before reading it. To detect this, write a probe file to the target and look
-  // for it in the source. Also look two levels down, because copying into a subfolder would fill the share.
+  // Detect whether source and target are the same share, mounted by different server names or options. cp would
+  // then truncate each file before reading it. Write a probe file to the target and look for it in the source.
+  // Search two levels deep, because copying a share into its own subfolder would fill it up.
   'echo "Swarmdeck looks where this shows" >"$to/$probe" || exit 1',
   'shows=',
   'for each in "$from/$probe" "$from"/*/"$probe" "$from"/*/*/"$probe"; do',
   '  [ ! -e "$each" ] || shows=yes',
   'done',
   // If a share forbids chown (root_squash) or has a single owner (CIFS), BusyBox cp only warns and exits with 0.
-  // So test chown with the first source owner that is neither root nor the target's default owner.
+  // Detect that with a test chown, using a source file's owner that is neither root nor the target's default owner.
   'owner() { set -- $(ls -dln "$1"); echo "$3:$4"; }',
   'made=$(owner "$to/$probe") lost=',
   'other=$(find "$from" ! -user 0 ! "(" -user "${made%:*}" -group "${made#*:}" ")" | head -n 1)',

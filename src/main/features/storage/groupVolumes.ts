@@ -90,7 +90,7 @@ function findDifferences(
   return [...new Set(differs)]
 }
 
-/** Returns mount failures by volume name. If an error names no volume, it is assigned to the service's only volume. */
+/** Returns mount failures by volume name. An error that names no volume is attributed only if the service has just one. */
 export function findMountFailures(
   mounts: ServiceMounts,
   { tasks, services, nodes }: Pick<ClusterState, 'tasks' | 'services' | 'nodes'>,

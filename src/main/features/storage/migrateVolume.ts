@@ -22,7 +22,7 @@ import { pinServiceStep, restartServicesStep, stopServiceStep, type StoppedServi
 import { volumeExistsError, type NodeRef } from './checkVolumeName.ts'
 import { createVolume, listVolumeContainers, removeVolume, type VolumeContainer } from './volumeApi.ts'
 
-/** Changes nothing until the first step. Errors: `data.atRisk` if `copy` is omitted, or any from `planMigration`. */
+/** Changes nothing until the first step runs. Errors: `data.atRisk` if `copy` is omitted, or any `planMigration` error. */
 export async function migrateVolume(action: MigrateAction, context: ActionContext): Promise<AcceptedAction> {
   const { tools } = context
   const { volume, name, stackFile } = action

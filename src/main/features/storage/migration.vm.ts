@@ -1,4 +1,4 @@
-// A migration to NFS on a real kernel: a missing folder, a folder that others use, and the next deploy.
+// Tests migrating to NFS on a real kernel: with a missing target folder, with a shared folder, and redeploying afterward.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { share } from '../../../shared/model/share.ts'
 import { shareOptions } from '../../../shared/storage/shareOptions.ts'

@@ -114,7 +114,7 @@ export async function previewMigration(action: MigrateAction, context: ActionCon
 
 /**
  * Adds the effect on each changed service's stack file.
- * @param stale the warning if a file is not updated
+ * @param stale the warning to show if a stack file is not updated
  */
 export async function withStackFiles(
   body: PreviewBody,

@@ -24,7 +24,7 @@ export interface VolumeMove {
   readonly nodeIds?: readonly string[]
 }
 
-/** Reads the stack's file before the move. Returns a function that writes the move to it. */
+/** Reads the stack file before the volume is switched. Returns a function that saves the change to that file. */
 export type PrepareFileSave = (
   engine: Engine,
   signal: AbortSignal,

@@ -1,5 +1,6 @@
 // A pin is a temporary placement constraint that keeps a service on the nodes with its data while its tasks are replaced.
-// Adding or removing it restarts no task: swarmkit's IsTaskDirty ignores a change of placement that the task's node satisfies.
+// Adding or removing a pin restarts no tasks, because SwarmKit's IsTaskDirty ignores a placement change if the
+// task's node still qualifies.
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { textOf } from '../../../shared/util/json.ts'
@@ -23,7 +24,7 @@ const withConstraints = (spec: RawSpec, constraints: readonly string[]): RawSpec
   },
 })
 
-/** Journals a pin to `dataNodes`, replacing any previous pin. Returns the pinned spec without applying it. */
+/** Records a pin to `dataNodes` in the journal, replacing any previous pin. Returns the pinned spec without applying it. */
 export function addPin(
   { ID: id, Spec: spec }: RawService,
   dataNodes: readonly string[],
@@ -91,7 +92,7 @@ export const removePinCommand = ({ name, constraints }: Pin): string =>
 export type PinStatus =
   /** `starting`: the containers are being started, or wait for their first health check. */
   | { readonly state: 'running' | 'starting' | 'removed' | 'stopped' }
-  /** `blocked`: waiting does not help until someone intervenes. */
+  /** `blocked`: the service cannot start without manual intervention. */
   | { readonly state: 'waiting' | 'blocked'; readonly reason: string }
   | { readonly state: 'elsewhere'; readonly nodes: readonly string[] }
 

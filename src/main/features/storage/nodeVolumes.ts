@@ -41,7 +41,7 @@ const containerRecord = z.object({
 
 export type EngineVolume = Omit<NodeVolume, 'nodeId' | 'hostname'> & {
   readonly name: string
-  /** A fingerprint of the volume's passwords. It is not in the contract, so it stays in the main process. */
+  /** A fingerprint of the volume's passwords. It never leaves the main process. */
   readonly passwordMark: string
   /** Set for a cluster (CSI) volume, which every manager lists. Null for a node's own volume. */
   readonly clusterId: string | null
@@ -55,7 +55,7 @@ export interface EngineContainer {
   readonly running: boolean
   /** Exited or dead. False for a container that is only created or paused. */
   readonly ended: boolean
-  /** The reference that the container was created with. `imageId` is what it resolved to. */
+  /** The image reference that the container was created with. `imageId` is the resolved image ID. */
   readonly image: string
   readonly imageId: string
   /** The size of the writable layer, or 0 if sizes were not requested. */
@@ -64,7 +64,7 @@ export interface EngineContainer {
   readonly networks: readonly string[]
   /** Names of the volumes that it mounts. */
   readonly volumes: readonly string[]
-  /** Paths in the container, by the name of an anonymous volume. Absent if it has none. */
+  /** The mount path of each anonymous volume, by volume name. Omitted if the container has no anonymous volumes. */
   readonly anonymousTargets?: ReadonlyMap<string, string>
   /** Ports that are published on the node, such as `80/tcp`. */
   readonly ports: readonly string[]

@@ -22,7 +22,7 @@ export type PinStore = ReturnType<typeof pinStore>
 
 /**
  * Every function throws `store.failed` if SQLite fails.
- * @param isAlive whether a process with this id runs
+ * @param isAlive returns true if a process with this PID is running
  */
 export function pinStore(database: DatabaseSync, isAlive?: (pid: number) => boolean) {
   const instanceId = createInstanceId()

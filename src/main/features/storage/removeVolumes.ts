@@ -17,8 +17,8 @@ import { listVolumeContainers, removeVolume, inspectVolume } from './volumeApi.t
 export type RemoveVolumesAction = ActionOf<'volume.remove'>
 
 /**
- * Errors: `volume.inUse` if a service mounts one of the volumes, unless forced, because its next task would get an
- * empty volume. A volume that a running container uses is never removed.
+ * Errors: `volume.inUse` if a service mounts one of the volumes, because its next task would get an empty volume.
+ * Forcing the removal skips this check, but never removes a volume that a running container uses.
  */
 export async function removeVolumes(
   engine: Engine,
@@ -187,7 +187,7 @@ export async function previewRemove(
     commands: commandLine(action),
     confirm: `Remove ${subject}`,
     destructive: true,
-    // An unreachable node may have data too.
+    // Require typing the name to confirm if local data would be lost, or if an unreachable node may have data.
     typedName: local.length > 0 || reached.length < found.length ? subject : null,
     note: 'Cannot be undone.',
   }

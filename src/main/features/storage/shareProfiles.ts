@@ -10,8 +10,8 @@ import { owners, type Secrets } from '../../core/store/secrets.ts'
 export interface ShareProfiles {
   list(): ShareProfile[]
   /**
-   * An omitted password keeps the stored one, and an empty password deletes it. A new profile without a password
-   * copies it from the profile `passwordOf`. Errors: `object.name`, `engine.notFound`.
+   * If the password is omitted, the stored password is kept. If it is empty, the stored password is deleted. A new
+   * profile can copy the password of another profile with `passwordOf`. Errors: `object.name`, `engine.notFound`.
    */
   save(given: {
     readonly id?: string | undefined

@@ -22,7 +22,7 @@ export interface ShareTarget {
   readonly logins: RegistryAuthProvider
 }
 
-/** Runs a script with the share mounted, or in the node's own network if `options` is null. */
+/** Runs a script with the share mounted. If `options` is null, mounts nothing and uses the host network. */
 export type RunScript = (
   options: Options | null,
   script: string,

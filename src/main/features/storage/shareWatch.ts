@@ -8,7 +8,7 @@ import type { ClusterState } from '../../core/state/clusterState.ts'
 import { SHARE_CHECK_TIMEOUT_MS, type NodeShare } from '../../core/state/health/shareMounts.ts'
 
 export interface ShareWatchDeps {
-  /** The open clusters by connection id, without demos. */
+  /** The open clusters by connection ID, excluding demo clusters. */
   readonly clusters: () => ReadonlyMap<string, ClusterState>
   readonly check: (connectionId: string, nodeId: string, signal: AbortSignal) => Promise<NodeShare[]>
   readonly publish: (connectionId: string, shares: readonly MountedShare[]) => void
@@ -26,7 +26,7 @@ interface NodeRecord {
 const CHECK_INTERVAL_MS = 30_000
 const MAX_NODES_PER_ROUND = 20
 const CONCURRENT_CHECKS = 5
-/** After this many failed checks in a row, the node's last result is dropped, and it is tried only every `RETRY_ROUNDS`. */
+/** After this many consecutive failures, a node's last result is discarded and the node is checked only every `RETRY_ROUNDS` rounds. */
 const MAX_FAILURES = 5
 const RETRY_ROUNDS = 20
 
@@ -100,7 +100,10 @@ function isDue(record: NodeRecord | undefined, tasks: string, round: number): bo
   return record.failures > 0 || record.shares.length > 0 || (tasks !== '' && tasks !== record.tasks)
 }
 
-/** Task ids by node id. Any named volume counts, because a service's spec does not show that an external volume is a share. */
+/**
+ * Returns the IDs of tasks that mount a named volume, by node ID. Any named volume counts, because a service spec
+ * does not show whether an external volume is a network share.
+ */
 function tasksWithVolumes({ services, tasks }: ClusterState): ReadonlyMap<string, string> {
   const users = new Set<string>()
   for (const { id, data } of services.values()) if (volumeNames(data).length > 0) users.add(id)

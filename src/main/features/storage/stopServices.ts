@@ -67,7 +67,7 @@ export function stopServiceStep(
 /** Prevents crash recovery from restarting these services. Call the returned function to reenable recovery. */
 export function suspendRecovery(stops: readonly StoppedService[], journal: ReplicaJournal): () => void {
   for (const { id, name } of stops) {
-    // Record 0 replicas first. Otherwise, shutdown would treat the removed entry as a restarted service.
+    // Record 0 replicas before deleting the journal entry. Otherwise, shutdown would treat the service as restarted.
     journal.note({ id, name, from: 0, to: 0 })
     journal.forget(id)
   }
@@ -106,7 +106,7 @@ export function pinServiceStep(
   }
 }
 
-/** Returns the nodes with the service's local data: empty if it has none, or null if the service is not running. */
+/** Returns the nodes that hold the service's local data. Empty if it has no local data, and null if it is not running. */
 async function findDataNodes(
   engine: Engine,
   { ID: id, Spec: spec }: RawService,

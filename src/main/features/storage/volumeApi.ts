@@ -88,9 +88,9 @@ const container = z.object({
 export interface VolumeContainer {
   readonly id: string
   readonly name: string
-  /** Also true for a container that was just created and is about to start. */
+  /** True if the container is running, or was just created and is about to start. */
   readonly running: boolean
-  /** True for task and copy containers, which are never restarted after they exit. */
+  /** True for Swarm task containers and volume copy containers, which are never restarted after they exit. */
   readonly task: boolean
   /** True if Swarmdeck created the container to copy a volume. */
   readonly copy: boolean
@@ -206,7 +206,7 @@ function inUseError(name: string, holders: readonly VolumeContainer[]): AppError
     'volume.inUse',
     `${name} cannot be removed: ${reason} (${names}${holders.length > 3 ? ', …' : ''}).`,
     {
-      // Waiting is enough, because a copy container finishes even if its migration was interrupted.
+      // Suggest waiting, because the copy container runs to completion even if its migration was interrupted.
       ...(isCopied ? { hint: 'Try again when the copy has finished.' } : {}),
       ...(isEnded ? { hint: 'Force the removal to also delete the stopped containers and their logs.' } : {}),
       details: { containers: holders.map((each) => each.name) },

@@ -17,8 +17,8 @@ export function getVolumeLocation({ driver, options }: DriverConfig): string | n
 }
 
 /**
- * Returns where `to` is relative to `from`. Two names for the same server count as `apart`, because only a node
- * that mounts both can detect that.
+ * Returns where `to` is relative to `from`. Returns `apart` if they use different names for the same server,
+ * because only mounting both volumes would reveal that they overlap.
  */
 export function compareLocations(
   from: DriverConfig,

@@ -81,7 +81,7 @@ export function previewReplacement(context: ServiceContext, reference: string): 
   const isGlobal = service.mode.kind === 'global' || service.mode.kind === 'global-job'
   const { localVolumes, hostPaths, written } = service.data
   const mayMove = !isGlobal && eligibleNodes(context.nodes.values(), service.constraints).length > 1
-  // The data guard keeps a task with a local volume on its node.
+  // Swarmdeck's data loss protection keeps a task on its node if the task writes to a local volume.
   const staysOnNode = localVolumes.some((volume) => written.includes(volume))
   const nodeLocalData = mayMove && !staysOnNode ? [...localVolumes, ...hostPaths] : []
   const startsFirst = specFacts(context.raw.Spec).update.order === 'start-first'

@@ -234,7 +234,7 @@ describe.skipIf(!hasLab)('a task on a worker', () => {
         const readContext = { ...context, signal: stop.signal }
         for await (const item of app.handlers.logs.read({ ...query, follow }, readContext)) {
           expect(item.kind === 'note' ? item.text : '').toBe('')
-          // Filter by task, because Swarm replaces tasks on a node that is unreachable for long.
+          // Filter by task, because Swarm replaces a node's tasks after a long outage.
           if (item.kind === 'lines')
             for (const { text, taskId } of item.lines)
               if (taskId === talker.id) found.push(/^line \d+/.exec(text)?.[0] ?? text)

@@ -41,7 +41,10 @@ interface StartedCommand extends CommandOptions {
   readonly mark: string
 }
 
-/** Adds an outer shell whose environment still identifies the command if the command changes its user or environment. */
+/**
+ * Wraps a shell command in a parent shell. The parent keeps the environment marker that is used to find and stop
+ * the command, even if the command changes its own user or environment.
+ */
 const argumentsOf = (command: ExecAction['command']): readonly string[] =>
   typeof command === 'string' ? ['sh', '-c', 'sh -c "$1"; exit $?', 'sh', command] : command
 
@@ -80,7 +83,7 @@ export async function runCommand(options: CommandOptions, signal: AbortSignal): 
   }
 }
 
-/** @returns null if `interrupt` fires first. The output is then still read until `detach` fires. */
+/** @returns null if `interrupt` aborts before the command ends. Output is still read until `detach` aborts. */
 async function waitForEnd(
   engine: Engine,
   started: StartedCommand,

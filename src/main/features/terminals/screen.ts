@@ -96,7 +96,7 @@ export class Screen {
     this.#terminal.dispose()
   }
 
-  /** Must serialize inside the callback, because xterm processes the next chunk right after it. */
+  /** Serializes the screen inside the write callback, because xterm processes the next chunk as soon as that returns. */
   #snapshot(): Promise<ScreenItem> {
     return new Promise((resolve) => {
       this.#terminal.write('', () =>

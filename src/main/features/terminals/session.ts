@@ -183,7 +183,7 @@ export class Session {
     pty?.close()
   }
 
-  /** @param onlyIdle postpones the cleanup while the shell has running jobs */
+  /** @param onlyIdle if true, postpones the cleanup while the shell has running jobs */
   async #cleanUpOrphan(backend: TerminalBackend, shell: ShellInfo, onlyIdle: boolean): Promise<void> {
     let isBusy = false
     for (let tries = 0; tries < CLEANUP_DELAYS_MS.length || isBusy; tries += 1) {

@@ -70,9 +70,9 @@ export const hangUpScript = (info: ShellInfo): string =>
   `${requireShell(info)}; kill -HUP ${info.pid}; (i=0; while [ $i -lt 3 ]; do sleep 1; ${requireShell(info)}; i=$((i+1)); done; kill -KILL ${info.pid}) </dev/null >/dev/null 2>&1 &`
 
 /**
- * Stops a command with everything that it started: SIGTERM, then SIGKILL after about 5 s. Prints `stopped`, `survived`, or
- * `none` if it found no process. A process belongs to the command if it has `mark` in its environment, or if its parent or its
- * session leader belongs to it.
+ * Stops a command and its descendants with SIGTERM, then SIGKILL after about 5 s. Prints `stopped`, `survived`
+ * or `none` (no process found). A process is stopped if it has `mark` in its environment, or if its parent or
+ * session leader is being stopped.
  * @param onNode set if the script runs on the node: the command's host PID, and the container that it must belong to
  */
 export const stopCommandScript = (
@@ -87,7 +87,7 @@ export const stopCommandScript = (
       ? `for d in /proc/[0-9]*; do has $d/environ ${mark} && own="$own\${d#/proc/} "; done`
       : `d=/proc/${onNode.pid}; { has $d/environ ${mark} || has $d/cgroup ${shellQuote(onNode.container)}; } && own=" ${onNode.pid} "`,
     '[ "$own" != " " ] || { echo none; exit; }',
-    // Three passes, because a child can be listed before its parent. Fields after the name: state, parent, group, session.
+    // Scan three times, because a child can be listed before its parent. $1 to $4 are state, parent, group and session.
     'scan() { for pass in 1 2 3; do alive=; for f in /proc/[0-9]*/stat; do',
     '  t=; read -r t <$f || continue; p=${t%% *}; set -- ${t##*) }',
     '  case $own in *" $p "*) ;; *" $2 "*|*" $4 "*) own="$own$p ";; *) continue;; esac',

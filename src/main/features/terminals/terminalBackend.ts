@@ -31,7 +31,7 @@ export interface Pty {
 export interface TerminalBackend {
   /**
    * @param mark a token that the shell returns in its handshake
-   * @param shell empty selects the best available shell
+   * @param shell if empty, the best available shell is used
    */
   start(mark: string, shell: string, size: TerminalSize, signal: AbortSignal): Promise<Pty>
   /** Starts a program directly, which works in images without a shell. Not supported on nodes. */
@@ -48,7 +48,7 @@ export interface TerminalBackend {
 
 export type HostProvider = (signal: AbortSignal) => Promise<Host>
 
-/** @param user empty selects the container's default user */
+/** @param user if empty, the container's default user is used */
 export function createContainerBackend(
   getHost: HostProvider,
   container: string,

@@ -41,8 +41,8 @@ describe.skipIf(!hasLab)('terminals on the lab', () => {
     const node = nodes.find(({ hostname }) => hostname === 'node3')?.id ?? ''
     await app.handlers.nodes.setLink({ connectionId, node, endpoint }, context)
     tryOn(1, 'docker', 'service', 'rm', service)
-    // Swarm replaces the tasks of a node that misses three heartbeats, 15 s by default. On a busy host, the
-    // 10 s outage below can last that long.
+    // Lengthen the heartbeat period, because Swarm replaces a node's tasks after three missed heartbeats (15 s by
+    // default). On a busy host, the planned 10 s outage can stretch to 15 s.
     tryOn(1, 'docker', 'swarm', 'update', '--dispatcher-heartbeat', '30s')
     labScript(
       'exec',
@@ -81,7 +81,7 @@ describe.skipIf(!hasLab)('terminals on the lab', () => {
     )
   const stateOf = (id: string) => list.find((each) => each.id === id)?.state
 
-  /** Types a command, even before the shell has started, and waits for output that differs from its echo. */
+  /** Types a command, even if the shell has not started yet, and waits for its result rather than the echoed input. */
   async function expectResponsive(id: string): Promise<void> {
     commandCount += 1
     await app.handlers.terminals.write({ id, text: `echo answer-$((${commandCount}*7))\r` }, context)

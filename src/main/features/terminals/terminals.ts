@@ -23,9 +23,9 @@ export interface TerminalsDeps extends SessionRegistryDeps {
 export interface TerminalOptions {
   readonly connectionId: string
   readonly target: TerminalTarget
-  /** Empty selects the best available shell. */
+  /** If empty, the best available shell is used. */
   readonly shell: string
-  /** Empty selects the container's default user. */
+  /** If empty, the container's default user is used. */
   readonly user: string
 }
 

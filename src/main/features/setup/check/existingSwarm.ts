@@ -22,7 +22,7 @@ export interface ExistingSwarm {
   readonly swarmId: string
   readonly dataPathPort: number
   readonly nodeIds: readonly string[]
-  /** Advertised addresses, including nodes without a connection. Excludes nodes that this setup added. */
+  /** Advertised addresses of the nodes, even those that Swarmdeck cannot connect to. Excludes nodes that this setup added. */
   readonly addresses: readonly string[]
   readonly members: readonly Member[]
 }
@@ -35,8 +35,8 @@ export const memberId = (nodeId: string): string => `node:${nodeId}`
 export const memberNodeId = (id: string): string | null => (id.startsWith('node:') ? id.slice(5) : null)
 
 /**
- * Reads /info, /swarm and /nodes from the connected manager, then inspects each node. Nodes without a
- * connection are skipped. Throws connection errors and `swarm.*`.
+ * Reads /info, /swarm and /nodes from the connected manager, then inspects each node that Swarmdeck can
+ * connect to. Throws connection errors and `swarm.*`.
  * @param excludedNodeIds nodes that this setup added
  */
 export async function readExistingSwarm(
@@ -75,8 +75,8 @@ export async function readExistingSwarm(
 }
 
 /**
- * Exposes an existing node's name and MTU as a check result, with its advertised address first. It has no
- * findings, because the node already works.
+ * Converts an existing node to a check result, so that its name and MTU are available like a new server's.
+ * The advertised address is listed first. There are no findings, because the node already works.
  */
 export const toMemberCheck = ({ id, address, facts }: Member): MachineCheck => ({
   machineId: id,

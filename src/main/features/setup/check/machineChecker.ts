@@ -47,7 +47,7 @@ export class MachineChecker {
     return [...this.#results.values()]
   }
 
-  /** Returns each server's results with its cross-server findings. Appends existing nodes to provide their names. */
+  /** Returns each server's results, including cross-server findings. Existing nodes are appended so that callers can look up their names. */
   checks(machineIds: readonly string[]): MachineCheck[] {
     const members = this.#crossChecker.members.map(toMemberCheck)
     const names = new Map(

@@ -10,7 +10,7 @@ export interface InspectionResult {
 }
 
 export interface ComparisonContext {
-  /** Null for a new swarm. Membership in any other swarm blocks the setup. */
+  /** The ID of the swarm to join, or null for a new swarm. A server in any other swarm blocks the setup. */
   readonly targetSwarmId: string | null
   /** Node IDs of the target swarm, if known. A worker may not know its swarm ID, but always knows its node ID. */
   readonly members?: ReadonlySet<string>

@@ -1,5 +1,5 @@
-// A restart must not lock a manager out before the user has seen the key. A locked server is treated as part of
-// another swarm unless it provably belongs to this one.
+// Tests that a Docker restart cannot leave a manager locked before the user has seen the unlock key, and that
+// a locked server is assumed to be in another swarm unless it provably belongs to the setup's swarm.
 import { readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'

@@ -9,8 +9,8 @@ beforeAll(startFastClock)
 const names = ['m1', 'm2', 'm3']
 
 /**
- * The connection drops at write request number `at`, or from the start if it is 0. With `asked`, the request
- * never arrives. With `done`, it is applied but the response is lost.
+ * A connection loss at write request number `at` (0 means before any request). If `when` is `asked`, the
+ * request never arrives. If it is `done`, the request is applied but the response is lost.
  */
 interface Outage {
   readonly at: number

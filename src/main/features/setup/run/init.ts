@@ -40,7 +40,7 @@ export const init: StepHandler = {
       await leaveSwarm(engine, { force: true }, context.signal)
     }
     context.report('Creating the swarm')
-    // A partial undo may have left the previous swarm's key.
+    // An incomplete undo may have left the previous swarm's unlock key in storage.
     context.tools.unlockKeys.forget()
     const pools = poolsOf(options)
     await initSwarm(

@@ -17,7 +17,7 @@ import { isInTargetSwarm, canForceLeave, otherSwarmError, assertUnlocked } from 
 import { type RunContext, engineOf, machineOf, type StepHandler } from './stepHandler.ts'
 import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 
-/** Matches the Docker CLI. The daemon responds after 20 s and keeps trying in the background. */
+/** Same timeout as the Docker CLI. The daemon responds to a join after 20 s but keeps trying in the background. */
 const JOIN_TIMEOUT_MS = 60_000
 const READY_TIMEOUT_MS = 30_000
 /** A restarted daemon rejoins its swarm automatically once enough managers respond. */

@@ -11,7 +11,7 @@ import type { RunContext } from './stepHandler.ts'
 export interface JoinParams {
   readonly token: string
   readonly remoteAddrs: readonly string[]
-  /** A suffix for the step's result. Usually empty. */
+  /** Text to append to the step's result message. Usually empty. */
   readonly remark: string
 }
 

@@ -1,4 +1,4 @@
-// Kills Swarmdeck at every write of a setup, on simulated servers.
+// Kills Swarmdeck at each write operation during a setup, using simulated servers.
 import { describe, expect, it } from 'vitest'
 import type { FakeMachines } from '../../../../testing/engine/fakeMachines.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'

@@ -1,4 +1,4 @@
-// Picks a manager to query: the connected one, or the first manager of this run that responds.
+// Picks a manager to query: the manager of the cluster connection, or the first responding manager that this run added.
 import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { engineRequest } from '../../../core/docker/engineRequest.ts'

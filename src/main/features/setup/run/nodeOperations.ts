@@ -43,7 +43,7 @@ export async function waitForNodes<T>(
   )
 }
 
-/** A demotion first waits for recently added managers to finish joining. */
+/** Before demoting a node, waits for recently added managers to finish joining. */
 export async function setRole(
   engine: Engine,
   nodeId: string,

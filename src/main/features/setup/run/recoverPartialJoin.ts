@@ -1,5 +1,5 @@
-// Recovers quorum after the second manager's join is interrupted. The first manager may still count it as a Raft
-// member (seen with Docker 20.10), and must then force a new cluster.
+// Recovers quorum after the second manager's join is interrupted. The first manager may still count the second
+// as a Raft member (seen with Docker 20.10), which only forcing a new cluster can fix.
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { startNewCluster, waitForLeadership } from '../../cluster/index.ts'

@@ -16,7 +16,7 @@ import { demote, listNodesWithRetry, removeNode } from './nodeOperations.ts'
 import { machineOf, type RunContext, type StepHandler } from './stepHandler.ts'
 import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 
-/** A new swarm is dissolved, so its servers just leave. In an existing swarm, nodes are also drained and removed. */
+/** If the setup created the swarm, the server just leaves it. Otherwise, its node is also drained and removed. */
 export const removeMachine: StepHandler = {
   timeoutMs: 200_000,
   cancelable: false,

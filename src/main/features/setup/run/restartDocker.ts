@@ -73,7 +73,7 @@ async function restartUntilHealthy(context: RunContext, machine: MachineSpec): P
   const { signal, tools } = context
   const { id, name, role } = machine
   for (let restartCount = 1; ; restartCount += 1) {
-    // With autolock, a manager restarts locked. Read the key first, so that nothing is stopped if that fails.
+    // With autolock on, a manager is locked after a restart. Make sure that the unlock key can be read before stopping Docker.
     const key = role === 'manager' ? await readUnlockKey(await managerEngine(context), signal) : ''
     let nodeInfo: RaftMachine
     try {
@@ -82,7 +82,7 @@ async function restartUntilHealthy(context: RunContext, machine: MachineSpec): P
       if (signal.aborted || !(error instanceof AppError)) throw error
       return false
     }
-    // Use a separate signal, so that a user stop or step timeout cannot leave Docker down or locked.
+    // Use a separate signal, so that canceling the run or timing out the step cannot leave Docker down or locked.
     const uncancelable = { ...context, signal: AbortSignal.timeout(RESTART_TIMEOUT_MS) }
     const job = new OfflineJob(name, (deadline) => tools.host(id).shell(deadline))
     for await (const { detail } of restart(job, nodeInfo, uncancelable.signal)) context.report(detail)

@@ -18,7 +18,7 @@ export const skipMachine: StepHandler = {
   run: async (context) => {
     const machine = machineOf(context)
     const nodeId = context.spec.nodeIds[machine.id] ?? (await readNodeId(context, machine))
-    // Remove a manager first. If it leaves while still a Raft member, the swarm can lose quorum.
+    // Remove a manager from the node list before it leaves. If it leaves as a Raft member, the swarm can lose quorum.
     if (machine.role === 'manager') await removeFromSwarm(context, machine, nodeId)
     const hintSuffix = await leave(context, machine).then(
       () => '',

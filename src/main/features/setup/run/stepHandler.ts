@@ -16,13 +16,13 @@ export interface RunTools {
   /** How long to wait for managers to elect a leader, for example after a network outage. */
   readonly electionMs: number
   /**
-   * How long to wait for nodes to discover each other on the overlay network. A daemon that missed the others
+   * How long to wait for nodes to discover each other on the overlay network. A daemon that found no other nodes
    * when it joined retries once a minute (libnetwork's rejoinClusterInterval).
    */
   readonly gossipMs: number
   /** The connection stays open between steps. */
   host(machineId: string): Host
-  /** Records that a fix was applied, and forces a new connection so that group changes take effect. */
+  /** Records that a fix was applied, and reconnects so that changes to the user's groups take effect. */
   markRepaired(repair: Repair): void
   /** The connected manager of the existing swarm. Throws transport errors and `connection.*`. */
   connectedEngine(signal: AbortSignal): Promise<Engine>
@@ -38,7 +38,7 @@ export interface RunTools {
 
 export interface RunContext {
   readonly tools: RunTools
-  /** Always includes the latest updates. */
+  /** Reflects every change made through `updateSpec`. */
   readonly spec: RunSpec
   /** Null if the step applies to all servers. */
   readonly machineId: string | null
@@ -84,7 +84,7 @@ export interface RunState extends Omit<RunContext, 'machineId' | 'isRetry' | 'si
 const MAX_CONNECTION_ATTEMPTS = 2
 const RETRY_DELAY_MS = 1000
 
-/** @param onFailure with `continue`, dependent steps still run if this one fails */
+/** @param onFailure if set to `continue`, dependent steps still run when this step fails */
 export function toStep(
   run: RunState,
   { id, machineId, title, needs }: Pick<PlannedStep, 'id' | 'machineId' | 'title' | 'needs'>,
@@ -155,7 +155,7 @@ async function runWithRetry(context: RunContext, handler: StepHandler): Promise<
 }
 
 /**
- * Retries wait longer, because a partially joined manager already counts toward quorum. After a partition,
+ * A retried join waits longer for a leader, because a partially joined manager already counts toward quorum. After a partition,
  * managers took between 45 s and two minutes to reconnect (seen with Docker 20.10).
  */
 const leaderTimeoutMs = ({ tools, isRetry }: RunContext): number =>

@@ -8,7 +8,7 @@ import { setupLabel } from '../plan.ts'
 import type { RunSpec } from '../setupDocument.ts'
 import { listNodesWithRetry } from './nodeOperations.ts'
 
-/** Matches managers by swarm ID or setup label, and other nodes by their node ID or known managers. */
+/** A manager is matched by swarm ID or setup label. Any other node is matched by its node ID or the managers that it lists. */
 export function isInTargetSwarm(membership: SwarmMembership, spec: RunSpec): boolean {
   if (membership.state === 'inactive') return false
   if (membership.swarmId !== null) {
@@ -35,8 +35,9 @@ export function canForceLeave(membership: SwarmMembership, spec: RunSpec): boole
 }
 
 /**
- * Docker creates a swarm first and applies its labels and settings shortly after. A power loss in between leaves
- * an empty, unlabeled, single-node swarm. Callers assume that this run created it if it sent the server an init.
+ * Detects an empty, unlabeled, single-node swarm. Docker applies labels and settings shortly after creating a
+ * swarm, so a power loss in between leaves this state. Callers treat the swarm as their own if the setup
+ * already sent an init request to the server.
  */
 export async function isPartiallyCreated(
   engine: Engine,

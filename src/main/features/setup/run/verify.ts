@@ -26,7 +26,7 @@ import {
   type OverlayProbeResult,
 } from '../../nodes/index.ts'
 
-/** How long a node may be not ready during the test, to allow for a missed heartbeat or a reconnect. */
+/** How long the test tolerates a node that is not ready, to allow for a missed heartbeat or a reconnect. */
 const NOT_READY_GRACE_MS = 8000
 
 /** Limits how many existing nodes take part in the test. */
@@ -184,7 +184,8 @@ export function findIsolatedMachines(
   pairs: readonly OverlayPair[],
   { machines, first, nodeIds }: Pick<RunSpec, 'machines' | 'first' | 'nodeIds'>,
 ): MachineSpec[] {
-  // If every route fails, the network itself is at fault. With only two nodes, the second may still be isolated.
+  // If no two nodes can reach each other, the underlying network is at fault. A two-node swarm is the
+  // exception, because one isolated node has the same effect.
   if (pairs.length > 2 && !pairs.some(isWorking)) return []
   return machines.filter(({ id }) => {
     const own = pairs.filter(({ from, to }) => [from, to].includes(nodeIds[id] ?? ''))

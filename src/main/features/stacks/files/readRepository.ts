@@ -35,7 +35,7 @@ export function withRepositoryStack<T>(
       files.files.map((file) => resolveLinks(join(folder, file.path), index)),
     )
     const origin = {
-      // Credentials in the address are used once and never stored.
+      // Strip credentials from the URL, so that they are never stored.
       url: url.replace(/^(https?:\/\/)[^/@]*@/i, '$1'),
       ref,
       path,
@@ -54,7 +54,7 @@ export const readRepository = (
   signal: AbortSignal,
 ): Promise<RepositoryStack> => withRepositoryStack(location, deps, signal, (stack) => stack)
 
-/** Returns null if the repository no longer has the commit, as after a forced push. Errors: `git.*` if it is unreachable. */
+/** Returns null if the commit no longer exists, such as after a force push. Errors: `git.*` if the repository is unreachable. */
 export async function readEarlierCommit(
   { url, path, commit }: GitOrigin,
   deps: GitDeps,

@@ -185,9 +185,9 @@ class StackFileReader {
   }
 
   /**
-   * Skips files that are missing or outside the root, which the Compose loader reports later. A `compose` file
-   * outside the root is an error, because the loader could not report everything that depends on it.
-   * A `mount` may be a folder, and is skipped if it is large.
+   * Skips a file that is missing or outside the root, because the Compose loader reports it later. Throws for a
+   * Compose file outside the root, because the loader could not report everything that depends on that file.
+   * With the `mount` role, the path may be a folder and is skipped if it is too large.
    */
   async readOptional(path: string, role: 'compose' | 'file' | 'mount'): Promise<void> {
     this.#signal.throwIfAborted()

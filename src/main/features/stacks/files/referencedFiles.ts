@@ -3,7 +3,7 @@ import { parseDocument } from 'yaml'
 import { isAbsoluteLocalPath } from '../../../../shared/text/localPath.ts'
 
 export interface ReferencedFiles {
-  /** Files that loading needs or may need: env_file, configs, secrets, label files, files of `extends`. */
+  /** Files that the Compose loader may need: env files, configs, secrets, label files and `extends` targets. */
   readonly files: readonly string[]
   /** Compose files from `include` and `extends`, which may reference further files. */
   readonly compose: readonly string[]

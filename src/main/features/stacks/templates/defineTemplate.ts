@@ -42,9 +42,9 @@ export interface TemplateDefinition {
   /** Generators by variable or secret name; see `generateValue`. The default is a 32-character password. */
   readonly generated?: Readonly<Record<string, string>>
   /**
-   * Refers to form fields and generated values as `$NAME`, and to the site's address as `$SITE_URL`, `$SITE_HOST`
-   * and `$SITE_PROTOCOL`. A secret whose file is not in `files` gets the form value of the same name, or else a
-   * generated password.
+   * The Compose file. It can use form fields and generated values as `$NAME`, and the site's address as
+   * `$SITE_URL`, `$SITE_HOST` and `$SITE_PROTOCOL`. If a secret's file is not in `files`, its value comes from
+   * the form field of the same name, or else is a generated password.
    */
   readonly compose: string
   readonly files?: Readonly<Record<string, string>>

@@ -88,7 +88,7 @@ export function parseDokployTemplate(folder: DokployFolder, catalog: string): Te
     serviceName === undefined || port === undefined ? [] : [{ service: serviceName, port, ...rest }],
   )
   const [first] = routes
-  // The form's main domain field sets one of these variables. Each of the others gets its own field.
+  // The form's main domain field sets one domain variable. Every other domain variable gets an extra field.
   const hosts = Object.keys(variables).filter((name) => usesDomain(variables[name] ?? ''))
   const mainDomainVariable = hosts.find((name) => first?.host.includes(`\${${name}}`)) ?? hosts[0]
   const others = first === undefined ? [] : hosts.filter((name) => name !== mainDomainVariable)
@@ -158,7 +158,7 @@ export function parseDokployTemplate(folder: DokployFolder, catalog: string): Te
       const context = { domain: host, freePort, values }
       /**
        * Expands variables in a single pass, so that a dollar sign in user input is never expanded.
-       * @param envSoFar the earlier `.env` variables, when expanding a `.env` line; also enables `$NAME` and `$$`
+       * @param envSoFar the `.env` variables defined so far. Pass it for `.env` lines, where `$NAME` and `$$` also expand.
        */
       const interpolate = (text: string, envSoFar?: ReadonlyMap<string, string>): string => {
         const pattern = envSoFar === undefined ? /\$\{[^}]+\}/g : /\$(?:\{[^}]+\}|\w+|\$)/g

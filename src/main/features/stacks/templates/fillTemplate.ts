@@ -73,7 +73,7 @@ export async function fillTemplate(
   ).source
   const source = withSites(adapted, stack, rendered.sites, proxy)
   const storedFields = entry.fields.filter(({ of }) => of !== 'password').map(({ name }) => name)
-  // A stack from a repository is updated through its commits, so it needs no template origin.
+  // Do not record the template for a Git-based stack, because that stack is updated from its repository.
   if (source.git !== undefined) return source
   return {
     ...source,

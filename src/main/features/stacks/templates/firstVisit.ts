@@ -29,7 +29,7 @@ export function describeFirstVisit(
   state: Pick<ClusterState, 'services' | 'nodes' | 'tasks'>,
 ): StackFirstVisit {
   const services = [...state.services.values()].filter((service) => service.stack === stack)
-  // Other ports of a built-in template, such as SSH or DNS, are not for browsers.
+  // For a built-in template, link only to the web port, not to ports such as SSH or DNS.
   const isPage = ({ name }: Service, target: number): boolean =>
     template === undefined ||
     (name === `${stack}_${template.site?.service}` && target === template.site?.port)
@@ -54,7 +54,7 @@ const findRunningNodes = ({ id }: Service, { tasks }: Pick<ClusterState, 'tasks'
     ),
   )
 
-/** One URL for each host and path in the service's Traefik rules, with HTTPS if any router for it has TLS. */
+/** Returns a URL for each host and path in the service's Traefik rules. Uses HTTPS if a matching router has TLS. */
 function findRoutedUrls(labels: Readonly<Record<string, string>>): string[] {
   const schemes = new Map<string, 'http' | 'https'>()
   for (const [key, rule] of Object.entries(labels)) {

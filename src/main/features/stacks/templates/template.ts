@@ -29,7 +29,7 @@ export interface RenderOptions {
   readonly previousValues: Readonly<Record<string, string>>
   /** A node's address, for links to published ports. */
   readonly address: string
-  /** Returns the next unpublished port. */
+  /** Returns the next port that no service publishes. */
   readonly freePort: (from: number) => number
 }
 

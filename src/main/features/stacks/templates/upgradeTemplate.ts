@@ -9,7 +9,7 @@ import { mergeFiles } from '../files/fetchNewestFiles.ts'
 import { fillTemplate, type TemplateTarget } from './fillTemplate.ts'
 import { digestOf, type Origin, type Template } from './template.ts'
 
-/** Also compares versions, so that an older Swarmdeck does not offer its templates as updates. */
+/** True if the template has changed and its version is not lower, so that a downgrade is never offered. */
 export const isNewer = ({ entry, digest }: Template, created: Origin): boolean =>
   digest !== created.digest && byName(entry.version, created.version) >= 0
 

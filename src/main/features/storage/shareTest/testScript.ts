@@ -1,4 +1,4 @@
-// The shell scripts of a share test, and their parsers. One checks the server's port, and one writes and reads.
+// The two shell scripts of a share test, and their parsers. One checks the server's port, and the other writes and reads a file.
 import { assertNever } from '../../../../shared/errors.ts'
 import { mountOption, shareOptions } from '../../../../shared/storage/shareOptions.ts'
 import type { MountOutcome, Share } from '../../../../shared/model/share.ts'
@@ -100,7 +100,7 @@ export function parseShareOutput(output: string, exitCode: number | null): Share
   if (full !== undefined)
     return { outcome: 'no-space', message: full, writeBytesPerSecond: null, latencyMs: null }
   const message = /^share said (.*)$/m.exec(output)?.[1]?.trim() ?? null
-  // `16777216 bytes (16.0MB) copied, 0.012 seconds` and `…, 0.0123 s, 1.3 GB/s`.
+  // Parses dd output such as `16777216 bytes (16.0MB) copied, 0.012 seconds` or `… copied, 0.0123 s, 1.3 GB/s`.
   const seconds = (which: string): number[] =>
     [...output.matchAll(new RegExp(`^share ${which} .*copied, ([0-9.]+(?:e-?[0-9]+)?) s`, 'gm'))].flatMap(
       ([, value]) => (Number(value) > 0 ? [Number(value)] : []),

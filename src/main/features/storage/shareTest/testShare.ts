@@ -322,7 +322,7 @@ const MAX_ATTEMPTS = 14
 
 /**
  * Removes a test's containers and volumes from each node, retrying while containers shut down.
- * @param cleanChecks how many consecutive checks must find nothing. After a stop, a container may still appear.
+ * @param cleanChecks how many consecutive checks must find nothing, since a canceled test can still start a container
  * @returns one sentence, without the final period, for each node that has leftovers
  */
 async function removeFromNodes(

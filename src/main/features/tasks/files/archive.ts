@@ -28,7 +28,7 @@ export interface PathStat {
   readonly bytes: number
 }
 
-/** HEAD /containers/{id}/archive, resolving symlinks. Errors: `engine.notFound`, also for tmpfs and /proc. */
+/** HEAD /containers/{id}/archive, resolving symlinks. Errors: `engine.notFound` if the path is missing or is in tmpfs or /proc. */
 export async function statPath(
   container: TaskContainer,
   path: string,

@@ -40,7 +40,7 @@ export class Uploads {
 
   /**
    * @param onEnd called once, with the error if the upload failed
-   * @returns the upload ID and the names that already exist. The ID is null if any exist and `replace` is false.
+   * @returns the upload ID and any conflicting file names. The ID is null if there are conflicts and `replace` is false.
    */
   async start(
     container: TaskContainer,

@@ -68,7 +68,7 @@ const deployBody = z.object({
     .string()
     .regex(/^[0-9a-f]{7,40}$/, 'A commit hash must have 7 to 40 hexadecimal digits.')
     .optional(),
-  /** Timeout in seconds. If omitted, the response is sent after 300 s at the latest. */
+  /** How many seconds to wait for the deploy. If omitted, the response is sent within 300 s. */
   wait: z.number().min(0).max(3600).optional(),
   acceptDataLoss,
 })
@@ -174,7 +174,7 @@ export const redeploy: Handler = {
   status: 201,
   async run(request) {
     const { name, source, type, port, dockerfile } = await findApp(request)
-    // Record the branch's latest commit first, so that auto-deploy does not replace the chosen commit with it.
+    // Mark the branch's latest commit as seen, so that auto-deploy does not deploy it over the requested commit.
     if (request.body['commit'] !== undefined) {
       const connectionId = await resolveConnection(request)
       await request.client.apps.lookUp({ connectionId, app: name }, { signal: request.signal })

@@ -10,7 +10,7 @@ import { connectionQuery, parseInput, parseQuery, resolveConnection } from '../r
 import { data } from '../response.ts'
 import type { Handler } from '../route.ts'
 
-/** Returns the unlock key, as Docker does: without it, an autolocked manager cannot restart. */
+/** Like Docker, returns the unlock key, which is needed to restart an autolocked manager. */
 export const init: Handler = {
   query: operationQuery,
   body: z.object(actionFields('swarm.init')),

@@ -13,7 +13,10 @@ import { listUnreached, resolveNodeIds } from './nodes.ts'
 const pruneBody = z.object({
   /** IDs or hostnames. Defaults to all ready nodes. */
   nodes: z.array(z.string()).min(1).optional(),
-  /** False removes only untagged images. True also removes images unused for an hour; a duration sets another age. */
+  /**
+   * `false` removes only untagged images. `true` also removes images that have been unused for an hour. Pass a
+   * duration such as `24h` to change that age.
+   */
   unused: z.union([z.boolean(), z.string()]).default(false),
   /** Also removes images that no known task has used, or that are not in a registry. */
   unknown: z.boolean().default(false),
@@ -41,7 +44,7 @@ export const prune: Handler = {
       ...defaultPruneOptions,
       images: unused === false ? 'untagged' : 'unused',
       uncertain: unknown,
-      // Swarm keeps the latest stopped tasks of a service, and their containers hold their images.
+      // Also remove stopped containers, because the task history that Swarm retains would keep old images in use.
       containers: unused !== false,
       buildCache: false,
       networks: false,

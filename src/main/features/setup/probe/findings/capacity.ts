@@ -18,7 +18,7 @@ const GIB = 1024 ** 3
 const MIN_FREE_BYTES = 2 * GIB
 const RECOMMENDED_FREE_BYTES = 10 * GIB
 const RECOMMENDED_FREE_RATIO = 0.1
-/** Below 512 MiB, because servers of that size report slightly less. */
+/** The threshold is below 512 MiB, because a 512 MiB server reports slightly less memory than that. */
 const RECOMMENDED_MEMORY_BYTES = 450 * 1024 ** 2
 
 export function diskFinding(inspection: Inspection): Finding {

@@ -2,11 +2,11 @@
 import type { Finding, MachineFacts, Remedy } from '../../../../../shared/model/setup.ts'
 import { rootRemedy, blocking, passed, warning, type RemedyTarget } from './finding.ts'
 
-/** A larger skew puts logs and events out of order. */
+/** Clock skew above this limit puts logs and events out of order. */
 export const CLOCK_WARNING_MS = 1000
 /**
- * A larger skew suggests that the clock is not synchronized. Swarm backdates certificates by one hour, so a
- * server that is an hour behind cannot join.
+ * Clock skew above this limit suggests that the clock is not synchronized. Swarm backdates certificates by one
+ * hour, so a server that is more than an hour behind cannot join.
  */
 export const CLOCK_BLOCKING_MS = 30_000
 
@@ -53,7 +53,7 @@ export function clockFinding(
   )
 }
 
-/** Adjusts by a relative amount, so the command stays correct if it runs later. Accurate to half a second. */
+/** The command shifts the clock by an offset, so it stays correct if it is run later. Accurate to half a second. */
 function setClockRemedy(target: RemedyTarget, skewMs: number): Remedy {
   const seconds = Math.round(Math.abs(skewMs) / 1000)
   return rootRemedy(target, {

@@ -69,7 +69,10 @@ export function dockerFindings(inspection: Inspection): Finding[] {
   ]
 }
 
-/** Only a warning: nftables works with Swarm if `iptables` is off or `swarm-nftables` is on, which the API does not report. */
+/**
+ * Warns about Docker's nftables backend. It works with Swarm if `iptables` is off or `swarm-nftables` is on.
+ * The Docker API reports neither setting, so the finding does not block the setup.
+ */
 function firewallBackendFindings(inspection: Inspection): Finding[] {
   const { engine } = inspection
   if (engine.kind === 'fails' || engine.info.FirewallBackend?.Driver.startsWith('nftables') !== true)

@@ -93,6 +93,6 @@ const leaveRemedy = (
     note: `Tasks from ${swarmLabel} stop on this server${swarm.manager ? '. If it is the only manager, that swarm is lost with its services, secrets and configs' : ''}. This cannot be undone; the server can only rejoin as a new node.`,
     destructive: true,
   })
-  // This needs only Docker access, not root.
+  // Leaving a swarm needs only access to Docker, not root.
   return { ...remedy, runnable: docker.running && (remedy.runnable || docker.permitted) }
 }

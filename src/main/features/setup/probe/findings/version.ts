@@ -14,7 +14,7 @@ export function compareVersions(one: string, other: string): number {
 export const isVersionBelow = (version: string, minimum: string): boolean =>
   compareVersions(version, minimum) < 0
 
-/** Numbers releases consecutively. Everything before 20.10 counts as 21, and 20.10 counts as 22. */
+/** Returns the major version, without the gap between 20.10 and 23: 20.10 becomes 22, and older releases become 21. */
 export const releaseIndex = (version: string): number => {
   const [major = 0] = parseVersion(version)
   return major >= 23 ? major : major >= 20 ? 22 : 21

@@ -8,11 +8,11 @@ export interface MachineReading {
   readonly system: string
   /** Empty unless sudo failed. */
   readonly sudoError: string
-  /** The `docker` command is Podman's compatibility wrapper. */
+  /** True if the `docker` command is Podman's compatibility wrapper. */
   readonly podman: boolean
-  /** The Docker CLI is installed, but dockerd is not. */
+  /** True if the Docker CLI is installed but dockerd is not. */
   readonly isDaemonMissing: boolean
-  /** Docker was installed as a snap, so its service has a different name. */
+  /** True if Docker was installed as a snap, which uses a different service name. */
   readonly snap: boolean
   /** True if daemon.json enables `live-restore`. A dockerd flag can also enable it. */
   readonly liveRestoreInFile: boolean

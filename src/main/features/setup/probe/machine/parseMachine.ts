@@ -59,7 +59,7 @@ export function parseMachine(output: string): MachineReading {
   }
 }
 
-/** os-release: `KEY=value`, `KEY="value"`. */
+/** Parses /etc/os-release lines of the form `KEY=value` or `KEY="value"`. */
 function osOf(lines: readonly string[]): MachineFacts['os'] {
   const values = new Map(
     lines.flatMap((line) => {

@@ -1,4 +1,4 @@
-// Immich's search needs its own PostgreSQL image.
+// Immich's search feature requires a custom PostgreSQL image.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
 import { defineTemplate } from '../defineTemplate.ts'
 

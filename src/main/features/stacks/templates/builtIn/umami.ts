@@ -1,4 +1,4 @@
-// Umami, with PostgreSQL. It reads its passwords from variables only.
+// Umami with PostgreSQL. Umami reads its passwords only from environment variables.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
 import { defineTemplate } from '../defineTemplate.ts'
 

@@ -12,7 +12,7 @@ export const vikunja = defineTemplate({
   storage: '1 GiB',
   site: { service: 'vikunja', port: 3456 },
   checkedAgainst: [{ repository: 'go-vikunja/vikunja', version: 'v2.5.0' }],
-  // The compose file leaves registration unset, so that an update never overwrites a stack's own setting.
+  // The Compose file omits the registration setting, so that a template update never overwrites the user's value.
   firstVisit: {
     access: 'open',
     note: 'Anyone can register. Create your accounts, then add VIKUNJA_SERVICE_ENABLEREGISTRATION: "false" to the environment of the vikunja service in the stack file and deploy again.',
