@@ -269,7 +269,7 @@ const typeLabels: Readonly<Record<string, string>> = {
   record: 'an object',
 }
 
-/** `active, pause or drain` */
+/** Returns text such as `active, pause or drain`. */
 function formatChoices(values: readonly unknown[]): string {
   const words = values.map(String)
   return words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} or ${words.at(-1) ?? ''}`

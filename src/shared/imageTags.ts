@@ -32,7 +32,7 @@ const tags = {
   'prom/node-exporter': 'v1.12.1',
   'prom/prometheus': 'v3.13.2',
   redis: '8.4.6-alpine',
-  // Reads /etc/distribution/config.yml; version 2 read /etc/docker/registry/config.yml.
+  // Registry 3 reads /etc/distribution/config.yml, whereas version 2 read /etc/docker/registry/config.yml.
   registry: '3.1.1',
   'syncthing/syncthing': '2.1.3',
   traefik: 'v3.7.11',

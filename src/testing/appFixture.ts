@@ -32,7 +32,7 @@ const noKeychain: SecretStore = {
   open: () => Promise.reject(new Error('not here')),
 }
 
-/** Without `homeDir`, it creates a temporary folder that is removed on close. */
+/** If `homeDir` is omitted, uses a temporary folder that is removed on close. */
 export async function testApp(deps: Partial<AppDeps> = {}): Promise<TestApp> {
   const home = deps.homeDir ?? mkdtempSync(join(tmpdir(), 'swarmdeck-test-'))
   const logged: string[] = []

@@ -13,7 +13,7 @@ import {
 
 export type { ComposeKey } from './schemaShapes.ts'
 
-/** A file without a version uses this 3.x version. */
+/** A stack file that has no `version` key is read as version 3.LATEST_MINOR_VERSION. */
 export const LATEST_MINOR_VERSION = 13
 
 const name = /^[a-zA-Z0-9._-]+$/
@@ -80,11 +80,11 @@ export function keyAt(path: readonly string[]): ComposeKey | null {
   return keysUnder(path.slice(0, -1)).find((each) => each.name === last) ?? null
 }
 
-/** The keys allowed under a path, most common first. Empty for non-mappings and user-defined names. */
+/** The keys allowed under a path, most common first. Empty if the value is not a mapping or the user chooses its keys. */
 export const keysUnder = (path: readonly string[]): readonly ComposeKey[] =>
   mapsAt(path).flatMap((each) => each.keys)
 
-/** Describes the user-defined names under a path. Returns null if the path has none. */
+/** Returns the help text for user-defined keys under a path, such as service names. Null if the path allows none. */
 export const namesUnder = (path: readonly string[]): string | null =>
   mapsAt(path).find((each) => each.names !== undefined)?.names?.doc ?? null
 

@@ -34,7 +34,7 @@ export interface MapShape extends Versioned {
     readonly pattern: RegExp
     readonly shape: Shape
     readonly doc: string
-    /** Whether a key that does not match is rejected instead of ignored. */
+    /** If true, a key that does not match `pattern` is rejected instead of ignored. */
     readonly strict: boolean
   }
   /** The first minor version that accepts and ignores unknown keys. */
@@ -59,7 +59,7 @@ export interface ComposeKey {
   readonly type: string
   /** Allowed or suggested values. Empty if any value is allowed. */
   readonly values: readonly string[]
-  /** For example `3.7`. Empty if all 3.x versions support the key. */
+  /** The first file version that supports the key, such as `3.7`. Empty if all 3.x versions support it. */
   readonly since: string
   /** Why Swarm ignores the key. Empty if Swarm supports it. */
   readonly ignored: string
@@ -157,7 +157,7 @@ export function describeShape(shape: Shape): string {
   }
 }
 
-/** `a, b or c` */
+/** Returns text such as `a, b or c`. */
 export const joinWithOr = (words: readonly string[]): string =>
   words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} or ${words.at(-1) ?? ''}`
 

@@ -28,7 +28,7 @@ export const actionsContract = {
     needs: ({ operationId }, find) => find('operation', [operationId]),
     stacks: { about: ({ operationId }) => toStackResources('operation', operationId) },
   }),
-  /** Removes finished operations from the tray. */
+  /** Removes finished operations from the operations tray in the UI. */
   clear: command(z.object({ operationIds: z.array(z.string()) }), z.void(), {
     needs: ({ operationIds }, find) => find('operation', operationIds),
     stacks: { about: ({ operationIds }) => toStackResources('operation', ...operationIds) },

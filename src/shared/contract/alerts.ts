@@ -23,7 +23,7 @@ export const alertsContract = {
     stacks: { show: (all, own) => all.filter((each) => own.has(each.connectionId, alertResources(each))) },
   }),
   /**
-   * Notification text for alerts that open or resolve from now on, on any cluster except the demo.
+   * Emits the notification text whenever an alert opens or is resolved on any cluster except the demo.
    * `connectionId` is null for notices about this computer or Swarmdeck itself.
    */
   news: stream(

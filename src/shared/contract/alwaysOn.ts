@@ -23,17 +23,17 @@ export const alwaysOnContract = {
   /** Disconnects from the always-on host without stopping it. */
   detach: command(z.void(), z.void(), admin),
   /**
-   * Opens a transport to the host for the pages that display it. Ends when the connection closes.
+   * Opens an RPC transport through which the UI calls the always-on host. The stream ends when the connection closes.
    * Errors: same as `attach`, `host.otherVersion`, `engine.notFound` if a different host is configured.
    */
   wire: stream('lossless', z.object({ name: z.string() }), relayMessage, admin),
   /** Sends one frame over the transport that `wire` opened. Errors: `rpc.disconnected` */
   send: command(z.object({ id: z.string(), frame: z.string() }), z.void(), admin),
-  /** Opens the host's own UI, which matches its version, in the local browser. Errors: same as `attach`. */
+  /** Opens the web UI that the always-on host serves in the local browser. Errors: same as `attach`. */
   open: command(z.void(), z.void(), admin),
   /** Previews moving each cluster to the host. Errors: same as `attach`. */
   plan: query(z.void(), z.array(alwaysOnMove), admin),
-  /** Called on the always-on host. Returns hashes of its secret URLs, so that they can be compared without being revealed. */
+  /** Called on the always-on host. Returns hashes of its webhook and heartbeat URLs, because the URLs are secrets. */
   urlDigests: query(
     z.void(),
     z.object({ channels: z.record(z.string(), z.string()), heartbeat: z.string().nullable() }),
@@ -74,7 +74,7 @@ export const alwaysOnContract = {
 export const heartbeatContract = {
   /** Null if no heartbeat URL is set. */
   get: query(z.void(), heartbeat.nullable(), admin),
-  /** Replaces the URL. The first request follows within a few seconds. */
+  /** Sets the heartbeat URL. The first heartbeat is sent within a few seconds. */
   set: command(heartbeatInput, heartbeat, admin),
   remove: command(z.void(), z.void(), admin),
   /** Sends one request now. Errors: `engine.notFound` if no URL is set, `alert.undelivered` */

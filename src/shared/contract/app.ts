@@ -24,7 +24,10 @@ export const appContract = {
       secrets: z.object({
         persistent: z.boolean(),
         reason: z.string().nullable(),
-        /** Connections and registries whose unprotected passwords were deleted. The user must reenter them after a restart. */
+        /**
+         * Connections and registries whose saved passwords were deleted because they were not stored securely. The user
+         * must enter these passwords again after a restart.
+         */
         deleted: z.array(z.string()).optional(),
       }),
     }),
@@ -46,7 +49,7 @@ export const appContract = {
         .object({
           name: z.string(),
           here: z.boolean(),
-          /** Whether the chosen host responded to the last check. Absent before the first check. */
+          /** Whether the always-on host responded to the last check. Absent before the first check. */
           reachable: z.boolean().optional(),
         })
         .nullable(),

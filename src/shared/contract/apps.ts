@@ -37,7 +37,7 @@ export const appsContract = {
   builds: query(onConnection.extend({ app: z.string().optional() }), z.array(appBuild)),
   /** Errors: `engine.notFound` if the build is no longer stored. */
   buildLog: query(onConnection.extend({ build: z.number().int() }), z.array(buildLine)),
-  /** Error log lines in the last minute for the current and canary versions. Null if a log is unreadable. */
+  /** Counts the errors that the current and canary versions logged in the last minute. A count is null if the log is unreadable. */
   errors: query(onApp, z.object({ present: z.number().nullable(), next: z.number().nullable() })),
   /**
    * Sends one request to the app from this computer. `domain` defaults to the app's first domain.
@@ -67,7 +67,7 @@ export const appsContract = {
   refs: query(z.object({ url: appSource.shape.url }), repositoryRefs, { role: 'operator', clusters: 'none' }),
   /**
    * Clones the repository and detects the app type. The files are kept for an hour, for use by `app.deploy`.
-   * Errors: `git.*`, `input.invalid` on `type` if no app is detected.
+   * Errors: `git.*`, `input.invalid` for the `type` field if no app is detected.
    */
   look: command(
     appSource.extend(appOverrides.shape),
@@ -81,10 +81,10 @@ export const appsContract = {
     { clusters: 'none' },
   ),
   /**
-   * Builds the plan and Dockerfile from the files that `look` cloned and the user's overrides. An app remembers
-   * its type and port. To keep a custom version, build command or start command, it must store its Dockerfile
-   * (`keepsDockerfile`).
-   * Errors: `input.invalid` if the files have expired, or on `type` if they do not match that app type.
+   * Builds the plan and Dockerfile from the user's overrides and the files that `apps.look` cloned. Of the overrides,
+   * only the type and port are saved with the app. A custom version, build command or start command applies to
+   * later builds only if the Dockerfile is saved too (`keepsDockerfile`).
+   * Errors: `input.invalid` if the cloned files have expired or do not match the app type in `type`.
    */
   plan: query(appOverrides.extend({ context: z.string() }), appPlan, { role: 'operator', clusters: 'none' }),
 }

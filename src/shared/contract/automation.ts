@@ -33,7 +33,7 @@ const ruleChange = automationDraft
 
 /**
  * Hides command output from callers who may not open a terminal. Each run is checked separately, because the
- * rule may have targeted another stack at the time.
+ * rule may have targeted a different stack when that run took place.
  */
 function visibleRun({ results, ...run }: AutomationRun, access: Access, connectionId: string): AutomationRun {
   if (results === undefined || !mayOpenTaskTerminal(access)) return run
@@ -49,7 +49,7 @@ const visibleRule = (rule: AutomationState, access: Access): AutomationState => 
 })
 
 export const automationContract = {
-  /** A cluster's rules, sorted by name, and the latest runs (of rule `runsOf`, if set). Emits on every change. */
+  /** A cluster's rules, sorted by name, and their latest runs. `runsOf` limits the runs to one rule. Emits on every change. */
   watch: stream(
     'latest',
     onConnection.extend({ runsOf: z.string().optional() }),
@@ -61,7 +61,7 @@ export const automationContract = {
     }),
     {
       show: (all, access) => {
-        // If there are no rules, there are no runs either, so the empty fallback is harmless.
+        // The empty ID is never used, because a cluster without rules has no runs.
         const connectionId = all.rules[0]?.connectionId ?? ''
         return {
           ...all,
@@ -108,17 +108,17 @@ export const automationContract = {
     schedule.extend({ next: z.array(z.iso.datetime()) }),
     { clusters: 'none', stacks: stackIndependent },
   ),
-  /** What this rule would have done over the last day or week. Errors: `engine.notFound` */
+  /** Simulates an autoscaling rule on the metrics of the last day or week. Errors: `engine.notFound` */
   previewLoad: query(
     onConnection.extend({ service: reference, when: loadTrigger, range: z.enum(['day', 'week']) }),
     loadPreview,
     { stacks: scopedByField('service') },
   ),
-  /** Whether services with the label `swarm.autoscaler=true` are scaled by load. Errors: `connection.readOnly` */
+  /** Turns autoscaling on or off for services with the label `swarm.autoscaler=true`. Errors: `connection.readOnly` */
   followLabels: command(onConnection.extend({ on: z.boolean() }), z.void()),
   /**
-   * With `keepId`, the rule gets this id and is stored as given, without a check that its service or alert exists. That needs an
-   * admin, because the rule owns all backups that have this id.
+   * If `keepId` is set, it becomes the rule's ID, and the rule is saved even if its service or alert does not exist.
+   * Only admins may set `keepId`, because the new rule takes over all backups that were made under that rule ID.
    * Errors: `input.invalid` if an action cannot run automatically or its service or alert does not exist, `engine.conflict` if the id is taken, `connection.readOnly`
    */
   add: command(automationDraft.extend({ keepId: z.uuid().optional() }), automationRule, {
@@ -126,7 +126,7 @@ export const automationContract = {
       keepId === undefined ? getRequiredAccess(actions) : { role: 'admin', clusters: 'all' },
     stacks: { about: ruleResources },
   }),
-  /** The rule keeps its id, and the caller becomes its owner. The handler also authorizes the resulting rule. Errors: those of `add` */
+  /** The caller becomes the rule's owner. The handler also checks that the caller may run the edited rule. Errors: same as `add`. */
   change: command(byId.extend({ to: ruleChange }), z.void(), {
     needs: ({ id, to }, find) => {
       const current = find('rule', [id])

@@ -8,7 +8,7 @@ import { consequence } from '../model/operation.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream } from './define.ts'
 
-/** Destinations are shared by all clusters and can point to any folder on the Swarmdeck host. */
+/** Managing destinations requires an admin, because all clusters share them and they can point to any local folder. */
 const admin = { role: 'admin', clusters: 'all' } as const
 
 export const backupsContract = {
@@ -29,8 +29,8 @@ export const backupsContract = {
     consequence,
   ),
   /**
-   * Confirms that a drop in data size is expected. This resolves the alert and lets retention delete the last full
-   * backup.
+   * Confirms that a drop in data size is expected. This resolves the alert and allows the retention policy to delete
+   * the last backup from before the drop.
    * Errors: `backup.notFound`, `connection.readOnly`, destination errors.
    */
   acceptSize: command(onConnection.extend({ dataId: z.string().min(1).max(2000) }), z.void()),

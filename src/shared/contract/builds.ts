@@ -35,7 +35,7 @@ export type HeldContext = z.infer<typeof heldContext>
 export const buildsContract = {
   /**
    * `dockerfile` supplies a Dockerfile from elsewhere, such as a Compose file, and replaces any file at its path.
-   * `dockerfilePath` selects the one to build. If `PATH.dockerignore` exists, it overrides `.dockerignore`.
+   * `dockerfilePath` selects the Dockerfile to build. If `<dockerfilePath>.dockerignore` exists, it overrides `.dockerignore`.
    * Errors: `input.invalid` if the origin is not a folder, is empty or is too large; `git.*`.
    */
   hold: command(
@@ -45,7 +45,7 @@ export const buildsContract = {
       dockerfilePath: z.string().trim().min(1).optional(),
     }),
     heldContext,
-    // Anyone who can read local folders can also read Swarmdeck's own keys.
+    // A local folder requires an admin, because the caller could otherwise read Swarmdeck's own keys.
     { needs: ({ origin }) => (origin.kind === 'folder' ? { role: 'admin' } : { clusters: 'none' }) },
   ),
   /** Releases a context before it expires. */

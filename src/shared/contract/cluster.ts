@@ -30,7 +30,7 @@ export const clusterContract = {
     z.array(swarmEvent),
     { stacks: scopedByHandler },
   ),
-  /** Emits past events, then live ones. Consecutive exits are emitted as updates to one event ID. */
+  /** Emits past events, then live ones. Repeated task exits update one event, which is emitted again with the same ID. */
   watchEvents: stream(
     'lossless',
     onConnection.extend({ name: nameFilter, limit: z.number().int().min(0).max(1000).default(300) }),

@@ -18,7 +18,7 @@ import { scopedByHandler, stackIndependent } from './stackRules.ts'
 
 const byId = z.object({ id: z.string().min(1) })
 const connectionAccess: Needs<typeof byId> = { needs: ({ id }) => ({ clusters: [id] }) }
-/** For methods that use this account's SSH keys to reach other servers, or that reveal those servers or keys. */
+/** Required by methods that connect to servers with the OS user's SSH keys, or that list those servers or keys. */
 const admin = { role: 'admin', clusters: 'all' } as const
 
 /** Every connection is read-only for a viewer. */
@@ -75,7 +75,7 @@ export const connectionsContract = {
     connectionAccess,
   ),
   /**
-   * Saves a host key reported by `ssh.hostKeyUnknown`, in Swarmdeck's known_hosts or optionally the user's.
+   * Saves a host key reported by `ssh.hostKeyUnknown`. `remember` selects Swarmdeck's or the user's known_hosts file.
    * Fails if known_hosts has a different key for the host, or lists this key as revoked.
    */
   trustHostKey: command(
@@ -99,7 +99,7 @@ export const connectionsContract = {
     z.record(z.string(), z.string()),
     admin,
   ),
-  /** The keys in ~/.ssh, in the format of the key file field. */
+  /** The paths of the keys in ~/.ssh, as suggestions for the key file field. */
   keyFiles: query(z.void(), z.array(z.string()), admin),
   /** Adds the demo swarm if necessary, and connects to it. */
   openDemo: command(

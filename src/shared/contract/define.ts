@@ -12,7 +12,7 @@ export interface Needs<I extends Schema = Schema> {
 interface StackInputRule<I extends Schema> {
   /** Returns the objects that must belong to the token's stacks. */
   about(input: z.output<I>): StackResources
-  /** Applies the stricter check for commands, which rejects objects that other stacks also use. */
+  /** If true, objects that other stacks also use are rejected, as they are for commands. */
   readonly toChange?: boolean
 }
 interface StackOutputRule<I extends Schema, O extends Schema> {
@@ -24,7 +24,7 @@ export interface Rules<I extends Schema = Schema, O extends Schema = Schema>
   extends AccessRequirement, Needs<I> {
   /** Filters a response that covers several clusters or that some roles may see only in part. */
   show?(response: z.output<O>, access: Access): z.output<O>
-  /** Access for stack-scoped tokens, which are rejected if this is omitted. `stackRules.ts` has common rules. */
+  /** Rules for tokens that are limited to specific stacks. If omitted, such tokens are rejected. See `stackRules.ts`. */
   readonly stacks?:
     | (StackInputRule<I> & Partial<StackOutputRule<I, O>>)
     | (Partial<StackInputRule<I>> & StackOutputRule<I, O>)
@@ -44,7 +44,7 @@ export interface Command<I extends Schema = Schema, O extends Schema = Schema> {
 }
 /**
  * How a stream behaves when its reader is slower than its source.
- * - `lossless`: the source waits for credit (logs).
+ * - `lossless`: the source waits until the reader is ready for more (logs).
  * - `coalesced`: queued items are combined by the handler's `merge` (changes).
  * - `latest`: a queued item is replaced by the newer one (metrics).
  */

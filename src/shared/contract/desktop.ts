@@ -7,7 +7,7 @@ const desktopEvent = z.discriminatedUnion('kind', [
     kind: z.literal('menu'),
     command: z.enum(['settings', 'addCluster', 'setUpSwarm', 'palette', 'back', 'forward']),
   }),
-  /** The user clicked a cluster's notification or tray entry. The cluster is saved on this computer, not on an always-on host. */
+  /** The user clicked a cluster's notification or tray entry. `connectionId` is always a connection saved on this computer. */
   z.object({ kind: z.literal('showCluster'), connectionId: z.string() }),
   /** Not sent if the user cancels the download. */
   z.object({
@@ -41,7 +41,7 @@ export const desktopContract = {
     /** Events that occur before the page subscribes are queued. */
     events: stream('lossless', z.void(), desktopEvent),
     settings: query(z.void(), desktopSettings),
-    /** Fails unless the operating system reports the new value afterward. */
+    /** Fails if the operating system does not apply the setting. */
     setStartAtLogin: command(z.object({ enabled: z.boolean() }), desktopSettings),
     /** Opens the native chooser. Returns an absolute path, or null if the user cancels. */
     choosePath: command(

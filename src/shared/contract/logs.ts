@@ -10,7 +10,7 @@ const logTarget = z.discriminatedUnion('kind', [
   z.object({ kind: z.enum(['service', 'task', 'stack', 'node']), id: z.string().min(1) }),
   z.object({ kind: z.literal('services'), ids: z.array(z.string().min(1)).min(1).max(40) }),
 ])
-/** ISO time, or a duration back from now such as `15m`, `2h30m`. */
+/** An ISO timestamp, or a relative time such as `15m` or `2h30m`. */
 const since = z
   .string()
   .regex(

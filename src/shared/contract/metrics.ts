@@ -11,7 +11,7 @@ import { onConnection } from './cluster.ts'
 import { query, stream } from './define.ts'
 import { toStackResources, type OwnStacks } from '../access/stackScope.ts'
 
-/** Node metrics are removed because they cover all stacks. */
+/** Keeps only the metrics of the token's stacks. Node metrics are removed because they include other stacks. */
 function filterMetrics(
   all: ClusterMetrics,
   own: OwnStacks,
@@ -22,7 +22,7 @@ function filterMetrics(
   return { ...all, nodes: [], services: all.services.filter(isOwn), tasks: all.tasks.filter(isOwn) }
 }
 
-/** Task metrics are included only for the service or node in `taskScope`. */
+/** Task metrics are included only for the service or node given in `tasksOf`. */
 const metricsInput = onConnection.extend({ tasksOf: taskScope.nullable().default(null) })
 
 export const metricsContract = {

@@ -11,7 +11,7 @@ import { command, query, stream } from './define.ts'
 import { stackIndependent } from './stackRules.ts'
 
 const node = onConnection.extend({ node: z.string().min(1) })
-/** These methods use this account's SSH keys, which are not limited to one cluster. */
+/** Required by methods that use the OS user's SSH keys, because those keys also work outside this cluster. */
 const admin = { role: 'admin', clusters: 'all' } as const
 
 export const nodesContract = {
@@ -34,7 +34,7 @@ export const nodesContract = {
   testNetwork: command(onConnection, networkState),
   /** Sets the interval for automatic tests. 0 turns them off. */
   setNetworkInterval: command(onConnection.extend({ minutes: everyMinutes }), z.void()),
-  /** The connections to all nodes. Emits the full list on every change, and does not test them. */
+  /** Emits the state of all node connections on every change. Does not test the connections. */
   watchLinks: stream('latest', onConnection, z.array(nodeLink)),
   /**
    * Tries every route to the node (or to all nodes) and saves the one that works. Set `ask` if a user is present
@@ -49,8 +49,8 @@ export const nodesContract = {
   /** Sets a custom endpoint for the node. It is saved only if a test confirms that it reaches this node. */
   setLink: command(node.extend({ endpoint }), nodeLink, admin),
   /**
-   * Sets the node's SSH credentials. The address is tried directly, then through the connected manager, and is tested
-   * and saved as in `setLink`. If the secret is omitted, the saved secret for the same account is used.
+   * Sets the node's SSH credentials. Connects directly first, then through the connected manager, and saves the route
+   * only if it reaches this node. If the secret is omitted, the saved secret for the same account is used.
    */
   setLogin: command(node.extend({ login: sshHop }), nodeLink, admin),
   /** Removes the node's custom route, so the default routes are tried again. */

@@ -27,7 +27,7 @@ export const previewsContract = {
 }
 
 export const webhooksContract = {
-  /** If `repository` is set, deliveries for other known repositories are ignored. */
+  /** If `repository` is set, the response leaves out deliveries that were accepted for other repositories. */
   get: query(onConnection.extend({ repository: z.string().optional() }), webhook),
   /** Null if the webhook is turned off. */
   secret: query(onConnection, z.object({ secret: z.string().nullable() }), { role: 'operator' }),

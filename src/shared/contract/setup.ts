@@ -7,7 +7,7 @@ import { command, query, stream } from './define.ts'
 import { stackIndependent } from './stackRules.ts'
 
 const byId = z.object({ id: z.string().min(1) })
-/** Setup can reach any server with this account's SSH keys. */
+/** Setup requires an admin, because it can connect to any server with the OS user's SSH keys. */
 const admin = { role: 'admin', clusters: 'all' } as const
 
 /** Has no defaults, so omitted fields stay unchanged. */
@@ -59,6 +59,6 @@ export const setupContract = {
   run: command(byId.extend({ without: z.array(z.string()).optional() }), operation, admin),
   /** Removes the setup's servers from the swarm. If the setup created the swarm, this dissolves it. */
   undo: command(byId, operation, admin),
-  /** The unlock key from when the setup created the swarm with autolock. Empty if there is none. */
+  /** The unlock key, if this setup created the swarm with autolock. Otherwise empty. */
   unlockKey: query(byId, z.object({ key: z.string() }), admin),
 }

@@ -13,23 +13,23 @@ interface OnConnection {
   readonly connectionId: string
 }
 
-/** The method neither reveals nor changes any stack. */
+/** For methods that neither reveal nor change any stack. */
 export const stackIndependent = { about: () => [] }
 
 /** For methods whose handler filters the cluster state to the caller's stacks. */
 export const scopedByHandler = { about: () => [] }
 
-/** The method targets the object in the input field that is named after its kind, such as `service`. */
+/** For methods whose target is in an input field with the same name as `kind`, such as `input.service`. */
 export const scopedByField = <Kind extends StackResource['kind']>(kind: Kind) => ({
   about: (input: Readonly<Record<Kind, string>>) => toStackResources(kind, input[kind]),
 })
 
-/** The method targets the object in the `id` field. */
+/** For methods whose target is in `input.id`. */
 export const scopedById = (kind: StackResource['kind']) => ({
   about: ({ id }: { readonly id: string }) => toStackResources(kind, id),
 })
 
-/** The response is a list of items with a `stack` field. */
+/** For methods that return a list of items with a `stack` field. */
 export const filterByStack = {
   show: <T extends { readonly stack: string | null }>(all: T[], scope: OwnStacks): T[] =>
     all.filter((each) => isIn(scope, each)),

@@ -101,16 +101,16 @@ export const stacksContract = {
     { role: 'operator', stacks: scopedByField('stack') },
   ),
   /**
-   * Compares two revisions item by item. A field's `now` is the left value and `after` is the right value.
-   * `create` items exist only on the right. `unread` lists revisions that cannot be parsed because their
-   * variables are lost.
+   * Compares two revisions item by item. For each field, `now` is the value in `left` and `after` is the value in
+   * `right`. Items marked `create` exist only in `right`. `unread` lists revisions that cannot be parsed because
+   * their saved variables are lost.
    */
   compare: query(
     onStack.extend({ left: z.string().min(1), right: z.string().min(1) }),
     z.object({ items: z.array(planItem), unread: z.array(z.number().int()) }),
     { stacks: scopedByField('stack') },
   ),
-  /** Manual changes since Swarmdeck's last successful deploy. `revision` is null if there was none. */
+  /** Manual changes since Swarmdeck's last successful deploy. `revision` is null if no deploy has succeeded. */
   drift: query(
     onStack,
     z.object({ revision: z.number().int().nullable(), services: z.array(serviceDrift) }),
@@ -155,13 +155,13 @@ export const stacksContract = {
   ),
   /** Newest first. */
   revisions: query(onStack, z.array(stackRevision), { stacks: scopedByField('stack') }),
-  /** A revision's files and original plan. Secret files are omitted, and variables are only referenced. */
+  /** A revision's files and original plan. Secret files and variable values are omitted. */
   revision: query(
     onStack.extend({ revision: z.string().min(1) }),
     z.object({ revision: stackRevision, source: stackSource, plan: stackPlan.nullable() }),
     { stacks: scopedByField('stack') },
   ),
-  /** Exports a live stack, or a single service that need not belong to one, as a stack file. */
+  /** Exports a live stack or a single service as a stack file. The service does not have to belong to a stack. */
   export: query(
     onConnection.extend({ stack: z.string().min(1).optional(), service: z.string().min(1).optional() }),
     z.object({ source: stackSource, notes: z.array(z.string()) }),

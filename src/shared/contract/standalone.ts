@@ -49,6 +49,6 @@ export const standaloneContract = {
     z.object({ id: z.string(), files: z.number().int(), bytes: z.number().int() }),
     { needs: ({ folder }) => (folder === undefined ? { clusters: 'none' } : { role: 'admin' }) },
   ),
-  /** Variables that the files from `hold` use, but that are set neither in those files nor on the host. */
+  /** Lists the variables that the files passed to `hold` use, but that neither the files nor the host define. */
   unset: query(onConnection.extend({ project: stackName, held: z.string().min(1) }), z.array(z.string())),
 }

@@ -19,7 +19,7 @@ export const swarmContract = {
   /** Addresses at which other nodes may reach this host, most likely first. Empty without shell access. */
   addresses: query(onConnection, z.array(z.string())),
   details: query(onConnection, swarmDetails),
-  /** The full token. Request it only to display or copy it. */
+  /** The unmasked token. Request it only to display or copy it. */
   joinToken: query(onConnection.extend({ role: joinRole }), joinToken, { role: 'admin' }),
   /** The key that unlocks managers (GET /swarm/unlockkey). Empty if autolock is off. */
   unlockKey: query(onConnection, z.object({ key: z.string() }), { role: 'admin' }),

@@ -18,7 +18,7 @@ const terminalAccess: Needs<typeof byId> & { readonly stacks: ReturnType<typeof 
   needs: ({ id }, find) => find('terminal', [id]),
   stacks: scopedById('terminal'),
 }
-/** A node shell has all the privileges of its SSH user, such as reading join tokens. */
+/** A node shell requires an admin, because it has all the privileges of the SSH user, such as reading join tokens. */
 export const terminalRole = ({ kind }: Pick<TerminalTarget, 'kind'>): Role =>
   kind === 'node' ? 'admin' : 'operator'
 export const mayOpenTaskTerminal = ({ role }: Pick<Access, 'role'>): boolean =>

@@ -43,15 +43,15 @@ export const volumesContract = {
   }),
   /** The shares that are mounted on each node, as of the last background check. Does not contact the nodes. */
   mounted: query(onConnection, z.array(mountedShare)),
-  /** `showmount -e` from the first node that gets a reply. Errors: `volume.mountFailed`, `host.commandFailed`. */
+  /** Lists the server's NFS exports with `showmount -e`, trying nodes until one gets a reply. Errors: `volume.mountFailed`, `host.commandFailed`. */
   exports: query(onConnection.extend({ server: z.string().trim().min(1).max(255) }), exportList, {
     role: 'operator',
   }),
   /** A helper image for testing and copying volumes. Prefers one that the cluster already has. */
   image: query(onConnection, z.object({ image: z.string() })),
   /**
-   * Runs a short-lived job on every schedulable node that mounts the share, writes, reads back and measures speed,
-   * then cleans up. The stream ends when the test does. Canceling the stream stops and removes the job.
+   * Runs a short-lived job on every schedulable node. The job mounts the share, writes, reads back, measures the
+   * speed and cleans up. The stream ends with the test. Canceling the stream stops and removes the job.
    */
   test: stream(
     'latest',
@@ -71,7 +71,8 @@ export const volumesContract = {
   ),
   profiles: query(z.object({}).optional(), z.array(shareProfile), { clusters: 'none' }),
   /**
-   * If `password` is omitted, the saved one is kept. A new profile copies it from the profile `passwordOf`.
+   * If `password` is omitted, an existing profile keeps its password, and a new profile copies the password of the
+   * profile given in `passwordOf`.
    * Errors: `object.name` if another profile has the same name.
    */
   saveProfile: command(

@@ -18,8 +18,8 @@ export function commandWords(command: readonly string[]): readonly string[] {
 const isShell = (word: string): boolean => SHELL.test(word)
 
 /**
- * The value of the last of these options: `--port 1`, `--port=1`, `-p 1`, `-p1`, or PostgreSQL's `-c port=1`. Dashes and underscores in a
- * long name are interchangeable.
+ * Returns the value of the last option that has one of `names`. Accepts `--port 1`, `--port=1`, `-p 1`, `-p1` and
+ * PostgreSQL's `-c port=1`. Dashes and underscores in a long name are interchangeable.
  */
 export function optionValue(words: readonly string[], ...names: readonly string[]): string | null {
   let found: string | null = null
@@ -32,7 +32,7 @@ export function optionValue(words: readonly string[], ...names: readonly string[
   return found
 }
 
-/** The value of a variable in a list of `NAME=value`; the last one wins, and an empty one counts as unset. */
+/** Reads a variable from a list of `NAME=value`. The last entry wins, and an empty value counts as unset. */
 export const variableValue = (env: readonly string[], name: string): string | null =>
   env.findLast((each) => each.startsWith(`${name}=`))?.slice(name.length + 1) || null
 

@@ -15,7 +15,7 @@ interface DatabaseEngineInfo {
   readonly majorParts: 1 | 2
   readonly port: number
   readonly scheme: string
-  /** The default prefix of the app's variables. */
+  /** The default prefix of the connection variables that the app receives, such as `DATABASE`. */
   readonly prefix: string
 }
 
@@ -69,14 +69,14 @@ export const defaultImage = (engine: DatabaseEngine): string =>
 
 const tagOf = (image: string): string => /:([^:/@]+)(?:@|$)/.exec(image.replace(/@.*/, ''))?.[1] ?? ''
 
-/** For example `17.11`, or null if the tag has no version. PostgreSQL extension images use `0.8.1-pg17`. */
+/** The version in the tag, such as `17.11`, or null. For PostgreSQL extension tags such as `0.8.1-pg17`, returns `17`. */
 export function versionOf(engine: DatabaseEngine, image: string): string | null {
   const tag = tagOf(image)
   const named = engine === 'postgres' ? /(?:^|-)pg(\d+(?:\.\d+)?)/.exec(tag)?.[1] : undefined
   return named ?? /^v?(\d+(?:\.\d+){0,2})(?:-|$)/.exec(tag)?.[1] ?? null
 }
 
-/** For example `17` or `11.8`, or null if the tag omits it. Data files are not portable between these versions. */
+/** The major version, such as `17` or `11.8`, or null if the tag has none. Data files work only with one major version. */
 export function majorOf(engine: DatabaseEngine, image: string): string | null {
   const numbers = versionOf(engine, image)?.split('.') ?? []
   const { majorParts } = engines[engine]

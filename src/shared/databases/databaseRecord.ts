@@ -30,7 +30,7 @@ const databaseRecordSchema = z.object({
   /** Prefix of the app's variables, such as `DATABASE`. */
   prefix: z.string(),
   passwordAs,
-  /** Volumes of other versions that the database can switch to, most recent first. */
+  /** Data volumes from other database versions, most recent first. The database can be switched to any of them. */
   others: z.array(storedData).default([]),
 })
 export type DatabaseRecord = z.infer<typeof databaseRecordSchema>
@@ -48,7 +48,7 @@ const retainedDatabaseSchema = z.object({
   data: storedData,
   others: z.array(storedData),
 })
-/** Stored on the password secret when a database is removed but its data is kept. The data needs that password. */
+/** Describes a removed database whose data was kept. Stored as a label on the password secret, which the data still requires. */
 export type RetainedDatabase = z.infer<typeof retainedDatabaseSchema>
 export const readRetainedDatabase = (labels: Labels): RetainedDatabase | null =>
   parseJsonLabel(retainedDatabaseSchema, labels[retainedLabelKey])
@@ -56,7 +56,7 @@ export const toRetainedLabel = (database: RetainedDatabase): Record<string, stri
   [retainedLabelKey]: JSON.stringify(database),
 })
 
-/** The name is used as a host name in URLs, and many clients reject underscores there. */
+/** Replaces underscores, because the name is used as a host name in URLs and many clients reject them there. */
 export const defaultDatabaseName = (app: string, engine: DatabaseEngine): string =>
   `${app.replaceAll('_', '-').slice(0, 40).replace(/-$/, '')}-${engine}`
 export const passwordSecretName = (database: string): string => `${database}-password`
@@ -106,7 +106,7 @@ export const sharesNetwork = (
 
 /**
  * Names of the resources that an app gets from its databases. A database's network is named after its service.
- * A clone of the app that inherits these would write to the same data.
+ * A clone of the app must not inherit these resources, or it would write to the same databases.
  */
 export function getDatabaseResources(
   app: string,

@@ -10,7 +10,7 @@ import { databaseKind, type DatabaseKind, type DatabaseStorage } from '../model/
  */
 export const backupLabel = 'swarmdeck.backup'
 
-/** Matched exactly against the last path segment, because exporters and admin tools have similar names. */
+/** Image names must match exactly (ignoring the registry and account), because exporters and admin tools have similar names. */
 const DUMPED_IMAGES: Readonly<Record<DatabaseKind, readonly string[]>> = {
   postgres: ['postgres', 'postgis', 'pgvector', 'pgvecto-rs'],
   mysql: ['mysql', 'mariadb'],
@@ -23,14 +23,14 @@ const COPIED_IMAGES: Readonly<Record<DatabaseKind, readonly string[]>> = {
   mongodb: ['mongodb', 'mongodb-community-server', 'percona-server-mongodb'],
   redis: [],
 }
-/** Docker Hub accounts that publish official or derived images. Other registries are treated as possible mirrors. */
+/** Docker Hub accounts that publish official or derived images. Not checked for other registries, which may be mirrors. */
 const HUB_ACCOUNT = /^(?:library|amd64|arm64v8|arm32v\d|postgis|pgvector|ankane|tensorchord|redis|valkey)$/
 /** Vendors whose images have the official names but different entrypoints and data folders. */
 const OTHER_VENDOR = /(?:^|\/)(?:bitnami\w*|linuxserver|supabase|chainguard|dhi\.io)\//
 
 const nameOf = (image: string): string => /([^/:]*)(?::[^/]*)?$/.exec(image.split('@')[0] ?? '')?.[1] ?? ''
 
-/** Detects the kind from the label or image name, whether or not the database is dumped. */
+/** Detects the database kind from the label or image name, even if the database is not backed up with a dump. */
 export function databaseKindOf(image: string, labels: Readonly<Record<string, string>>): DatabaseKind | null {
   const name = nameOf(image)
   return (
@@ -105,8 +105,8 @@ const isBitnami = ({ image, targets }: ServerSettings): boolean =>
   /(?:^|\/)bitnami\w*\//.test(image) || targets.some((target) => isWithin(target, '/bitnami'))
 
 /**
- * If the tag has no version, infers it from the mounts: PostgreSQL 18 does not start with a mount at the old
- * data path.
+ * If the tag has no version, infers the version from the mounts. A mount at the old data path implies a version
+ * before 18, because PostgreSQL 18 refuses to start with that mount.
  */
 function postgresMajor({ image, env, targets }: ServerSettings): number {
   const isVersioned = [...DUMPED_IMAGES.postgres, 'timescaledb'].includes(nameOf(image))

@@ -25,7 +25,7 @@ export const alertRule = z.object({
     z.object({ kind: z.literal('failed'), what: z.enum(['deploy', 'operation', 'automation']) }),
     /** The connection to the cluster was lost. */
     z.object({ kind: z.literal('away') }),
-    /** About Swarmdeck itself: its always-on host is unreachable, its heartbeat fails, or it was down before this start. */
+    /** A problem with Swarmdeck itself: the always-on host is unreachable, the heartbeat is failing, or Swarmdeck was down. */
     z.object({ kind: z.literal('self'), what: z.enum(['host', 'heartbeat', 'downtime']) }),
   ]),
   /** How long the condition must last before a notification is sent. */
@@ -55,7 +55,7 @@ export const rulePreview = z.object({
 export type RulePreview = z.infer<typeof rulePreview>
 
 const clockTime = z.string().regex(/^([01]\d|2[0-3]):[0-5]\d$/, 'Enter a time, such as 22:00.')
-/** A daily period in the monitoring host's local time. Notifications are held until it ends. */
+/** A daily period during which notifications are held back. Uses the time zone of the computer that evaluates alerts. */
 export const quietHours = z.object({
   from: clockTime,
   to: clockTime,
@@ -67,12 +67,12 @@ export const alertChannel = z.object({
   id: z.string(),
   name: z.string(),
   kind: z.enum(['webhook', 'command']),
-  /** The command line, or only the host of a webhook, because its URL is a secret. */
+  /** For a command channel, the command line. For a webhook, only the host name, because the full URL is a secret. */
   target: z.string(),
   quiet: quietHours.nullable().default(null),
   /** Swarmdeck's URL, used for links in messages. If empty, messages have no link. */
   page: z.string().default(''),
-  /** False if the URL was not saved or can no longer be decrypted. The user must enter it again. */
+  /** False if the webhook URL was not saved or can no longer be decrypted. The user must enter it again. */
   usable: z.boolean(),
 })
 export type AlertChannel = z.infer<typeof alertChannel>
@@ -114,7 +114,7 @@ export const alert = healthReason.pick({ severity: true, text: true, because: tr
       name: z.string(),
     })
     .nullable(),
-  /** The objects that a failure concerns. Stored with the alert, because its rule may be edited or removed later. */
+  /** The objects affected by a failure. Stored with the alert, because the rule may be edited or removed later. */
   concerns: z
     .array(
       z.object({ kind: z.custom<StackResource['kind']>((kind) => typeof kind === 'string'), id: z.string() }),
@@ -127,12 +127,12 @@ export const alert = healthReason.pick({ severity: true, text: true, because: tr
   since: z.iso.datetime(),
   /** Null while the alert is open. */
   endedAt: z.iso.datetime().nullable(),
-  /** Until this time, the alert sends no notifications and is not counted. Null if it is not muted. */
+  /** Until this time, the alert sends no notifications and is left out of alert counts. Null if it is not muted. */
   mutedUntil: z.iso.datetime().nullable(),
 })
 export type Alert = z.infer<typeof alert>
 
-/** The resources that a stack-scoped token needs access to in order to see the alert. */
+/** A stack-scoped token can see the alert only if it has access to these resources. */
 export const alertResources = ({ link, concerns }: Pick<Alert, 'link' | 'concerns'>): StackResources =>
   concerns ??
   (link?.kind === 'service' || link?.kind === 'stack' ? toStackResources(link.kind, link.name) : null)

@@ -18,7 +18,7 @@ export const alwaysOnHost = z.object({
 })
 export type AlwaysOnHost = z.infer<typeof alwaysOnHost>
 
-/** A message on the relayed transport: first the transport's ID, then frames from the host. */
+/** A message relayed from the always-on host. The first has the transport's ID, and the others carry RPC frames. */
 export const relayMessage = z.union([z.object({ id: z.string() }), z.object({ frames: z.array(z.string()) })])
 export type RelayMessage = z.infer<typeof relayMessage>
 
@@ -30,22 +30,22 @@ export const alwaysOnMove = z.object({
   isThere: z.boolean(),
   /** Names of the rules that will run on the host instead of this computer. */
   rules: z.array(z.string()),
-  /** Rules that depend on this computer. `why` includes how to fix that. */
+  /** Rules that cannot move because they depend on this computer. `why` gives the reason and a fix. */
   staying: z.array(z.object({ name: z.string(), why: z.string() })),
   /** Stacks whose newer revisions are copied, including files and variables. */
   stacks: z.array(z.string()),
   /** Git servers and registries whose saved credentials are copied. */
   gitLogins: z.array(z.string()),
   registryLogins: z.array(z.string()),
-  /** Backup destinations that are copied for these rules, including keys and passphrases. */
+  /** Backup destinations that the moved rules use. They are copied with their keys and passphrases. */
   destinations: z.array(z.string()),
   /** Webhook channels that are copied to the host. They also remain on this computer. */
   channels: z.array(z.string()),
   /** Channels that cannot work on the host. */
   localChannels: z.array(z.object({ name: z.string(), why: z.string() })),
-  /** Alert rules that are copied, because those channels or the moving rules depend on them. */
+  /** Alert rules that are copied, because a copied channel or a moved automation rule depends on them. */
   alertRules: z.array(z.string()),
-  /** Alert rules that were edited on the host, and keep the host's settings. */
+  /** Alert rules that are not overwritten, because they were edited on the always-on host. */
   keptAlertRules: z.array(z.string()),
   /** Whether any channel will be notified if a rule fails on the host. */
   notifies: z.boolean(),
@@ -53,7 +53,7 @@ export const alwaysOnMove = z.object({
   heartbeat: z.enum(['none', 'moves', 'hostHasOwn', 'local']),
   /** Whether passwords are copied. */
   passwords: z.boolean(),
-  /** SSH accounts that will accept the host's key, such as `root@10.20.0.11`. */
+  /** SSH accounts that the always-on host will get access to with its own key, such as `root@10.20.0.11`. */
   logins: z.array(z.string()),
   /** Why the cluster cannot be moved, or null if it can. */
   obstacle: z.string().nullable(),

@@ -35,9 +35,9 @@ export const appOverrides = z.object({
     .regex(/^\w[\w.-]*$/, 'Enter a version, such as 24 or 3.13.')
     .optional(),
   port: z.number().int().min(1).max(65_535).optional(),
-  /** Empty skips the build step. If the language requires one, the detected command is used. */
+  /** If empty, the build step is skipped. Languages that must be built use the detected command instead. */
   build: commandLine.optional(),
-  /** Empty uses the detected command. */
+  /** If empty, the detected command is used. */
   start: commandLine.optional(),
 })
 export type AppOverrides = z.infer<typeof appOverrides>
@@ -70,7 +70,7 @@ export const appPlan = z.object({
   because: z.string(),
   /** Variables from `.env.example`, plus those the framework needs. Possible secrets have empty values. */
   variables: z.array(z.object({ name: z.string(), value: z.string() })),
-  /** True if the build needs other folders of the repository, which a Dockerfile in the app's folder could not access. */
+  /** True if the build needs files from outside the app's folder, as in a monorepo workspace. */
   inWorkspace: z.boolean().optional(),
   /** Omitted if the app stores no local data. */
   data: appData.optional(),
@@ -116,7 +116,7 @@ export const app = z.object({
   source: appSource,
   type: appType,
   port: z.number().int(),
-  /** Set if the Dockerfile was customized for this app. Otherwise each version has its own. */
+  /** Set if the user customized the Dockerfile. Otherwise the Dockerfile is determined again for each version. */
   dockerfile: z.string().optional(),
   /** Whether new commits are deployed automatically. */
   autoDeploy: z.boolean(),
@@ -130,7 +130,7 @@ export const app = z.object({
   buildOn: z.string(),
   /** The registry to push to. If empty, images are copied to the nodes over their direct connections. */
   registry: z.string(),
-  /** A path, a command or `port`. Empty disables the check, and undefined picks one that the image supports. */
+  /** An HTTP path, a command or the word `port`. If empty, there is no check. If undefined, Swarmdeck picks a check for the image. */
   healthCheck: z.string().optional(),
   /** Names of the secrets that the build reads with `RUN --mount=type=secret`. */
   buildSecrets: z.array(z.string()),
@@ -156,7 +156,7 @@ export const app = z.object({
       percent: z.number().int(),
       /** When `percent` last changed. */
       since: z.iso.datetime(),
-      /** Whether the share increases automatically in steps. */
+      /** Whether `percent` increases automatically in steps. */
       grows: z.boolean(),
       /** The current version's error lines per minute before the canary received traffic. Null if unknown. */
       errorsBefore: z.number().nullable(),
@@ -183,7 +183,7 @@ export const siteCheck = z.object({
     .object({
       /** For example, `Let's Encrypt`. */
       issuer: z.string(),
-      /** A test certificate, which browsers reject. */
+      /** True for a staging certificate, which browsers reject. */
       staging: z.boolean(),
       validTo: z.iso.datetime(),
       /** When Traefik renews the certificate. */
@@ -218,7 +218,7 @@ export const appCommits = z.object({
   app: z.string(),
   /** The full hash of the branch head. Null until the first check. */
   newest: z.string().nullable(),
-  /** The head and its ancestors, if the head is not deployed yet and the history is available. */
+  /** The latest commits on the branch. Empty if the newest commit is already deployed or the history is unavailable. */
   recent: z.array(repositoryCommit).default([]),
   readAt: z.iso.datetime().nullable(),
   /** Why the last check or deploy failed. Null if it succeeded. */

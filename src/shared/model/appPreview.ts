@@ -9,7 +9,7 @@ export const previewMark = z.object({
   branch: z.string(),
   /** The preview is removed when the pull request closes. */
   pullRequest: z.object({ number: z.number().int(), title: z.string(), url: z.string() }).nullable(),
-  /** True if the code comes from a fork. Such a preview inherits nothing and is never built automatically. */
+  /** True if the code comes from a fork. Such a preview inherits nothing from the app and is never built automatically. */
   isFork: z.boolean(),
 })
 export type PreviewMark = z.infer<typeof previewMark>
@@ -31,7 +31,7 @@ export const previewSettings = z.object({
     .default([]),
   /** Creates previews for open pull requests, except those from forks. */
   pullRequests: z.boolean().default(false),
-  /** No previews are created automatically once the app has this many. */
+  /** Automatic creation stops once the app has this many previews. */
   most: z
     .number('Enter a number.')
     .int('Enter a whole number.')
@@ -42,7 +42,7 @@ export const previewSettings = z.object({
   env: z
     .record(z.string().regex(/^[^=\s\0]+$/, 'A name cannot contain spaces or =.'), z.string().max(10_000))
     .default({}),
-  /** The app's variables that previews get. Sharing is opt-in, because any variable can hold production credentials. */
+  /** Names of the app variables that previews inherit. Sharing is opt-in, because any variable can hold production credentials. */
   shared: names.default([]),
   /** Kept for compatibility: `sharedData` adds to `shared`, and `withheld` removes from it. */
   withheld: names.default([]),

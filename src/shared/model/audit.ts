@@ -33,7 +33,7 @@ export const auditEntry = z.object({
 })
 export type AuditEntry = z.infer<typeof auditEntry>
 
-/** The resources that a stack-scoped token needs access to in order to see the entry. */
+/** A stack-scoped token can see the entry only if it has access to these resources. */
 export function auditEntryResources({ what, target }: AuditEntry): StackResources {
   if (/^(?:service\.|task\.|terminal\.open|port\.forward|volume\.(?:un)?mount)/.test(what))
     return serviceOfTask(target)

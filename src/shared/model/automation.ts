@@ -12,8 +12,8 @@ export const schedule = z.object({
   /** For example, `Europe/Berlin`. */
   timeZone: z.string(),
   /**
-   * For intervals that cron cannot express, counted from `start`. With `days`, `cron` applies only on every nth
-   * day. With `minutes`, the interval replaces `cron`.
+   * An interval that cron cannot express, counted from `start`. If the unit is `days`, `cron` applies only on every
+   * nth day. If the unit is `minutes`, `cron` is ignored.
    */
   interval: z
     .object({
@@ -46,7 +46,7 @@ const ruleTrigger = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('schedule'),
     ...schedule.shape,
-    /** Whether to run once to make up for runs that were missed while Swarmdeck was not running. */
+    /** If true, the rule runs once to catch up if it was due while Swarmdeck was not running. */
     catchUp: z.boolean().default(true),
     /** Removes the rule after its first successful run. */
     once: z.boolean().optional(),
@@ -54,11 +54,11 @@ const ruleTrigger = z.discriminatedUnion('kind', [
   /** Fires when this alert rule opens an alert on the cluster. */
   z.object({ kind: z.literal('alert'), rule: z.string() }),
   loadTrigger,
-  /** Fires when new commits on a stack's branch change its files. */
+  /** Fires when new commits on the stack's branch change the stack files. */
   z.object({ kind: z.literal('commit') }),
 ])
 
-/** The last handled alert. Both fields are needed: clocks can go back, and deleted alerts' IDs are reused. */
+/** The last handled alert. It needs both an ID and a time, because IDs are reused after deletion and clocks can go back. */
 const alertCursor = z.object({ id: z.number().int(), since: z.iso.datetime() })
 export type AlertCursor = z.infer<typeof alertCursor>
 
@@ -81,7 +81,7 @@ export const ruleProblem = z.object({
       'unknown',
     ])
     .catch('unknown'),
-  /** Display text. Code must not compare it. */
+  /** For display only. Use `code` for comparisons. */
   text: z.string(),
   since: z.iso.datetime(),
 })
@@ -94,7 +94,7 @@ export const automationRule = z.object({
   name: z.string().trim().min(1, 'Enter a name.').max(200),
   on: z.boolean(),
   when: ruleTrigger,
-  /** Run in order, even if an earlier action fails. */
+  /** The actions run in order. A failed action does not stop the later ones. */
   actions: z.array(action).min(1).max(200),
   /** What to do if a run is due while the previous one is still in progress. */
   overlap: z.enum(['skip', 'wait']).default('skip'),
@@ -124,7 +124,7 @@ export const automationDraft = automationRule.omit({
 })
 export type AutomationDraft = z.infer<typeof automationDraft>
 
-/** The resources that a rule affects. An alert trigger cannot be scoped, because it sees all stacks. */
+/** The resources that a rule affects. Null for an alert trigger, because alerts can come from any stack. */
 export const ruleResources = (rule: Pick<AutomationRule, 'when' | 'actions'>): StackResources =>
   rule.when.kind === 'alert' ? null : getAffectedResources(rule.actions)
 

@@ -24,7 +24,7 @@ export const clusterData = z.object({
   stack: z.string().nullable(),
   /** The hostname of the node with the data. Null for a database that is not running. */
   node: z.string().nullable(),
-  /** The image of the first service. Null if only standalone containers use the data. */
+  /** The image of the first service in `services`. Null if only standalone containers use the data. */
   image: z.string().nullable(),
   /** The database version from the image tag. Null for volumes and untagged images. */
   version: z.string().nullable(),
@@ -32,7 +32,7 @@ export const clusterData = z.object({
   sizeBytes: z.number().nullable(),
   /** Set by the label `swarmdeck.backup=false` on the volume or on all of its services. */
   excluded: z.boolean(),
-  /** The normalized address of an NFS or CIFS volume. `node` is then only one of the nodes that can read it. */
+  /** For an NFS or CIFS volume, its normalized address. In that case, `node` is any node that can read the share. */
   share: z.string().nullish(),
 })
 export type ClusterData = z.infer<typeof clusterData>
@@ -56,12 +56,12 @@ export const restoreTest = z.object({
   passed: z.boolean(),
   /** A summary of the contents, such as `3 databases with 42 tables`, or of the failure. */
   detail: z.string(),
-  /** The error code of a failure. Absent in manifests of earlier versions, whose `detail` may quote user data. */
+  /** The error code if the test failed. Earlier releases stored no code, and their `detail` may contain user data. */
   code: z.string().optional(),
 })
 export type RestoreTest = z.infer<typeof restoreTest>
 
-/** Stored as a .json file next to each backup, so that it can be restored without Swarmdeck. */
+/** Stored as a .json file next to each backup, so that the backup can be restored without Swarmdeck. */
 export const backupManifest = z.object({
   format: z.literal(1),
   kind: dataKind,
@@ -77,7 +77,7 @@ export const backupManifest = z.object({
   service: z.string().nullable(),
   /** The node's name. */
   node: z.string(),
-  /** The service's image, which a test restore runs. */
+  /** The service's image. A test restore runs this image. */
   image: z.string().nullable(),
   /** Passwords are removed from the options. Null for databases. */
   volume: z
@@ -97,18 +97,18 @@ export const backupManifest = z.object({
   file: z.string(),
   storedBytes: z.number(),
   sha256: z.string(),
-  /** Uses the age format. Decrypt with `age -d`. */
+  /** If true, the file can be decrypted with `age -d`. */
   encrypted: z.boolean(),
   /** True if the backup contains no files, tables, documents or keys. */
   empty: z.boolean().optional(),
   /** The last test or restore of this backup. */
   tested: restoreTest.optional(),
   /**
-   * The last test result of an earlier backup of the same data. It is copied here because retention deletes that
-   * backup.
+   * The last test result of an earlier backup of the same data. It is copied here so that it is not lost when the
+   * earlier backup is deleted.
    */
   earlierTest: restoreTest.optional(),
-  /** The creation time of the last backup whose smaller size the user accepted. Copied to each later backup. */
+  /** If the user confirmed a drop in size, the creation time of the smaller backup. Copied to each later backup. */
   sizeAcceptedAt: z.iso.datetime().optional(),
 })
 export type BackupManifest = z.infer<typeof backupManifest>

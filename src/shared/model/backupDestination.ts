@@ -55,7 +55,7 @@ export type BackupLocation = z.infer<typeof backupLocation>
 export const backupDestination = z.object({
   name: destinationName,
   place: backupLocation,
-  /** Uses the age format with a passphrase. */
+  /** Whether backups are encrypted with a passphrase, in the format of the `age` tool. */
   encrypted: z.boolean(),
 })
 export type BackupDestination = z.infer<typeof backupDestination>

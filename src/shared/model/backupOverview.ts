@@ -20,15 +20,15 @@ export const backupSummary = backupManifest
   .extend({
     destination: z.string(),
     path: z.string(),
-    /** `legacy`: made by a version that recorded no ids. Such a backup is never deleted automatically. */
+    /** `legacy`: made by an earlier release that did not record the origin. Such a backup is never deleted automatically. */
     origin: z.enum(['rule', 'manual', 'legacy']).optional(),
     fileProblem: fileProblem.optional(),
     /**
-     * True if the backup is empty or much smaller than an earlier one, until the user confirms that this is
+     * True if the backup is empty or much smaller than an earlier one, and the user has not confirmed that this is
      * expected.
      */
     undersized: z.boolean().optional(),
-    /** The last full backup before an undersized one. Retention does not delete it. */
+    /** True for the last backup before an unexpected drop in size. The retention policy does not delete it. */
     protected: z.boolean().optional(),
   })
 export type BackupSummary = z.infer<typeof backupSummary>
@@ -62,16 +62,16 @@ export const dataWithBackups = clusterData.extend({
   ]),
   /** Explains the problem in one or two sentences. Null if there is none. */
   why: z.string().nullable(),
-  /** Null for backups of this swarm. Otherwise the other swarm's name, which may equal this cluster's name. */
+  /** If the backups come from another swarm, its name, which may be the same as this cluster's. Otherwise null. */
   cluster: z.string().nullable(),
-  /** The id of that other swarm, if its backups record one. */
+  /** If the backups come from another swarm and record its ID, that ID. */
   otherSwarmId: z.string().optional(),
   /** Newest first. */
   copies: z.array(backupSummary),
 })
 export type DataWithBackups = z.infer<typeof dataWithBackups>
 
-/** The last known state. While the destination is unreachable, its last listing is used. */
+/** A destination's last known state. If it is unreachable, the counts come from the last successful listing. */
 export const destinationState = backupDestination.extend({
   seenAt: z.iso.datetime().nullable(),
   problem: appErrorData.nullable(),
@@ -81,7 +81,7 @@ export const destinationState = backupDestination.extend({
 })
 export type DestinationState = z.infer<typeof destinationState>
 
-/** A damaged manifest is reported as the destination's problem, but the destination still works. */
+/** A destination whose only problem is a damaged manifest still counts as available. */
 export const isAvailable = (problem: DestinationState['problem']): boolean =>
   problem === null || problem.code === 'backup.damaged'
 

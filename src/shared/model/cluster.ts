@@ -66,7 +66,7 @@ export const healthReason = z.object({
     'shareFull',
     'dataNotInVolume',
   ]),
-  /** Identifies a finding that has no `link`. For a share, it is the server. */
+  /** Identifies a finding that has no `link`. For a network share, this is the share's server. */
   subject: z.string().optional(),
   /** A one-clause summary, such as how many of a service's replicas are running. */
   text: z.string(),
@@ -92,7 +92,7 @@ export const clusterHealth = z.object({
   /** Intentional, temporary activity such as updates and drains. Does not affect `overall`. */
   ongoing: z.array(healthReason),
   quorum: z.object({ managers: z.number().int(), reachable: z.number().int(), needed: z.number().int() }),
-  /** ISO time of the state this was computed from. */
+  /** The time of the cluster state from which the health was computed. */
   asOf: z.iso.datetime(),
 })
 export type ClusterHealth = z.infer<typeof clusterHealth>
@@ -188,7 +188,7 @@ export type ConnectionSummary = z.infer<typeof connectionSummary>
  * action `gap`). A gap lasts from `attributes.since` to `at`. The first gap has no start time.
  */
 export const swarmEvent = z.object({
-  /** Unique within a swarm. Consecutive exits share one event, which is emitted again for each exit. */
+  /** Unique within a swarm. Repeated task exits update one event, which is emitted again with the same ID. */
   id: z.string(),
   /** Uses this computer's clock. */
   at: z.iso.datetime(),
@@ -196,11 +196,11 @@ export const swarmEvent = z.object({
   action: z.string(),
   actorId: z.string(),
   actorName: z.string(),
-  /** One clause without the actor's name, such as `update started` or `set to drain`. */
+  /** One clause without the object's name, such as `update started` or `set to drain`. */
   text: z.string(),
   tone: z.enum(['ok', 'busy', 'warn', 'bad', 'hold', 'done', 'idle']),
   attributes: z.record(z.string(), z.string()),
-  /** The changes in an update, such as `image web:1.0 → web:2.0`. Possibly secret values are omitted. */
+  /** The changes in an update, such as `image web:1.0 → web:2.0`. Values that may be secrets are omitted. */
   changes: z.array(z.string()).optional(),
 })
 export type SwarmEvent = z.infer<typeof swarmEvent>

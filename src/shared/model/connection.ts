@@ -67,7 +67,7 @@ export const endpoint = z.discriminatedUnion('kind', [
     socket: z.string().trim().min(1, 'Enter the path of the socket.'),
     sudoPassword,
   }),
-  /** An engine behind sshd, through zero or more jump hosts in order. */
+  /** Docker over SSH, optionally through a chain of jump hosts. */
   sshHop.extend({
     kind: z.literal('ssh'),
     jump: z.array(sshHop).max(8, 'Use at most 8 jump hosts.').default([]),
@@ -137,7 +137,7 @@ export function withoutSecrets(from: Endpoint): Endpoint {
   return { ...bare, auth: withoutSecret(bare.auth), jump }
 }
 
-/** The form that is safe to send to clients. The schema itself sets `passphrase` and `password` to null. */
+/** A connection that is safe to send to clients. Parsing sets `passphrase` and `password` to null. */
 export const connection = z.object({
   id: z.string(),
   name: z.string(),
@@ -152,7 +152,7 @@ export const connection = z.object({
   address: z.string(),
   secrets: secretState,
   createdAt: z.iso.datetime(),
-  /** The swarm that it last connected to. Omitted if it has never reached a manager. */
+  /** The swarm that this connection last reached. Omitted if it has never reached a manager. */
   swarmId: z.string().optional(),
 })
 export type Connection = z.infer<typeof connection>
@@ -211,7 +211,7 @@ export const linkState = z.discriminatedUnion('state', [
     latencyMs: z.number().nullable(),
     engineVersion: z.string(),
     apiVersion: z.string(),
-    /** The earliest certificate expiry of a TLS connection. */
+    /** For a TLS connection, when the first of its certificates expires. */
     certificateUntil: z.iso.datetime().optional(),
     failover: failover.optional(),
   }),

@@ -1,4 +1,4 @@
-// Rules that Swarmdeck offers for services with the labels of swarm-cronjob.
+// Automation rules that Swarmdeck suggests for services that have swarm-cronjob labels.
 import { z } from 'zod'
 import { automationDraft } from './automation.ts'
 import type { Service } from './service.ts'
@@ -16,12 +16,12 @@ export type CronjobProposal = z.infer<typeof cronjobProposal>
 export const cronjobProposals = z.object({
   /** Services that already have a rule are left out. */
   proposals: z.array(cronjobProposal),
-  /** Set if swarm-cronjob is still running in the cluster, because it and the new rule would both run each job. */
+  /** Set if swarm-cronjob is still running in the cluster, because adding the rules would then run each job twice. */
   warning: z.string().nullable(),
 })
 export type CronjobProposals = z.infer<typeof cronjobProposals>
 
-/** The spellings that Go's ParseBool accepts. */
+/** Accepts the same spellings of `true` as Go's ParseBool. */
 export const isTrueLabel = (value: string | undefined): boolean =>
   /^(?:1|t|T|true|True|TRUE)$/.test(value ?? '')
 

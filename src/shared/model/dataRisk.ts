@@ -6,7 +6,7 @@ export const dataRisk = z.object({
   volumes: z.array(z.string()),
   text: z.string(),
   detail: z.string(),
-  /** The service's current constraints, and the same list plus a constraint that pins it to its node. */
+  /** The fix that pins the service to `node`. `from` and `to` are the constraints before and after the fix. */
   pin: z.object({ node: z.string(), from: z.array(z.string()), to: z.array(z.string()) }).optional(),
 })
 export type DataRisk = z.infer<typeof dataRisk>

@@ -21,7 +21,7 @@ export type ImageNeed = z.infer<typeof imageUse>
 export const stoppedContainer = z.object({
   id: z.string(),
   name: z.string(),
-  /** Null for a standalone container. Unlike a task's container, it may be started again. */
+  /** Null for a standalone container. Standalone containers may be started again, whereas task containers never are. */
   service: z.string().nullable(),
   /** Null if unknown. */
   endedAt: z.string().nullable(),

@@ -3,8 +3,8 @@ import { z } from 'zod'
 import { appErrorData } from '../errors.ts'
 
 /**
- * For a fix that does not survive a reboot, the root shell commands that make it permanent, or an empty list if
- * they are unknown. Omitted if the fix is already permanent.
+ * The commands, run as root, that make a fix survive a reboot. Empty if the commands are unknown. Omitted if the
+ * fix is already permanent.
  */
 const keep = z.array(z.string()).optional()
 

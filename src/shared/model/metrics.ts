@@ -53,7 +53,7 @@ export const taskMetrics = containerMetrics.extend({
 export type TaskMetrics = z.infer<typeof taskMetrics>
 export const serviceMetrics = containerMetrics.extend({
   serviceId: z.string(),
-  /** How many of the running tasks are included in the sums. */
+  /** How many of the service's running tasks are included in these metrics. */
   measured: z.number().int(),
   running: z.number().int(),
 })
@@ -99,7 +99,7 @@ export const metricsHistory = z.object({
   disk: z.array(series),
   /** The series `in` and `out`, in bytes per second. */
   network: z.array(series),
-  /** Task totals per node, named by hostname. Empty unless the subject is a service. */
+  /** The service's usage on each node, with one series per hostname. Empty unless the subject is a service. */
   byNode: z.object({ cpu: z.array(series), memory: z.array(series) }),
   /** The current per-task limits and reservations, in the charts' units. */
   bounds: z.object({
@@ -110,7 +110,7 @@ export const metricsHistory = z.object({
   }),
   /** Changes made during this period, such as `Update to shop/web:4.12`. */
   marks: z.array(z.object({ at: z.number(), text: z.string() })),
-  /** A service's unexpected task exits. `number` is the running total. Long crash loops list one per hour. */
+  /** A service's unexpected task exits. `number` is the cumulative count. For a long crash loop, one exit per hour is listed. */
   exits: z.object({
     /** The number of exits before those in `list`. */
     before: z.number().int(),

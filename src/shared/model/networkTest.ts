@@ -16,7 +16,7 @@ export type NetworkNode = z.infer<typeof networkNode>
 export const brokenRoute = reachProbe.extend({
   /** The firewall rule's location, such as `node3, table inet filter, chain input`. Empty if none was found. */
   place: z.string(),
-  /** Consecutive failed tests. A single failure may be a fluke, so it takes two to report a finding. */
+  /** Consecutive failed tests. A problem is reported only after two, because a single failure may be transient. */
   tests: z.number().int(),
   since: z.iso.datetime(),
 })
@@ -34,7 +34,7 @@ export const networkTest = z.object({
    * could not be tested, `-` not tested. It is compact because a large swarm has thousands of pairs.
    */
   ways: z.partialRecord(reachPort, z.string()),
-  /** Connect times in milliseconds, in the same order. Null if untested. Empty before the first manual test. */
+  /** Connect times in milliseconds, ordered like the `ways` matrix. Null for an untested pair. Empty before the first manual test. */
   latencies: z.array(z.number().nullable()),
   broken: z.array(brokenRoute),
 })

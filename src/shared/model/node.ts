@@ -39,6 +39,6 @@ export const swarmNode = z.object({
 })
 export type SwarmNode = z.infer<typeof swarmNode>
 
-/** Docker before version 25 accepts a health check's start interval but ignores it, and uses the regular one. */
+/** Docker before version 25 accepts a health check's start interval, but uses the regular interval instead. */
 export const ignoresStartInterval = ({ engineVersion }: Pick<SwarmNode, 'engineVersion'>): boolean =>
   Number.parseInt(engineVersion, 10) < 25

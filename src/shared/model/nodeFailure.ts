@@ -49,15 +49,15 @@ export const nodeFailure = z.object({
   node: named,
   /** True if the managers would lose their majority. Without a quorum, no tasks are rescheduled. */
   quorumLost: z.boolean(),
-  /** Names of services with nothing left running until the node is back. */
+  /** Names of services that would have no running tasks until the node recovers. */
   down: z.array(z.string()),
-  /** Names of services with nothing left running until Docker has started them on another node. */
+  /** Names of services that would have no running tasks until Docker reschedules them on another node. */
   interrupted: z.array(z.string()),
   /** Services that keep running with fewer replicas. */
   reduced: z.array(z.object({ name: z.string(), running: z.number().int(), desired: z.number().int() })),
-  /** Volumes and host paths that are on the node's own disk. `only`: the service runs nowhere else. */
+  /** Volumes and host paths on the node's own disk. `only` is true if the service runs on no other node. */
   data: z.array(z.object({ service: z.string(), source: z.string(), only: z.boolean() })),
-  /** The same results as display text, worst first. */
+  /** The simulation results as display text, most severe first. */
   findings: z.array(
     z.object({
       tone: z.enum(['ok', 'idle', 'warn', 'bad']),

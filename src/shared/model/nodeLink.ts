@@ -1,4 +1,4 @@
-// Direct connections to a node's Docker Engine and shell, for work that a manager cannot do on its behalf.
+// Direct connections to a node's Docker Engine and shell, for work that cannot be done through a manager.
 import { z } from 'zod'
 import { appErrorData } from '../errors.ts'
 import { endpoint, authPrompt, withoutSecrets } from './connection.ts'
@@ -23,7 +23,7 @@ export const nodeLinkState = z.discriminatedUnion('state', [
     testedAt: z.iso.datetime(),
     latencyMs: z.number().nullable(),
     engineVersion: z.string(),
-    /** Whether commands can be run there as root: directly, with sudo, or not at all. */
+    /** Whether commands can run as root on the node: directly, with sudo, or not at all. */
     root: z.enum(['root', 'sudo', 'none']),
   }),
   /** The error code is `nodeLink.none` if there is no route to try, as with a TLS connection. */

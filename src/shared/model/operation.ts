@@ -19,7 +19,7 @@ export type Consequence = z.infer<typeof consequence>
 /** What happens to one service's tasks when a node is drained. */
 export const serviceRelocation = z.object({
   service: z.string(),
-  /** The number of its tasks on the node. */
+  /** The number of the service's tasks on the node. */
   tasks: z.number().int(),
   /**
    * `moves`, `partly`, `nowhere`: all, some or none of the tasks can be rescheduled. `ends`: they are not replaced,
@@ -56,7 +56,7 @@ export const actionPreview = z.object({
   settings: z.object({ headline: z.string(), detail: z.string(), changed: z.array(planField) }).optional(),
   /** Set if the same change can be written to the stack file. */
   stackFile: z.object({ path: z.string(), now: z.string(), after: z.string() }).optional(),
-  /** The risks of running the action unattended, each with an action that prevents it. */
+  /** The risks of running this action from an automation rule. Each risk comes with an action that removes it. */
   unattended: z.array(z.object({ text: z.string(), action })).optional(),
   /** Services that would or may be separated from their data. */
   dataRisks: z.array(dataRisk).optional(),
@@ -85,7 +85,7 @@ export const operationState = z.enum([
 ])
 export type OperationState = z.infer<typeof operationState>
 
-/** The result of a command in one task. The output can contain secrets, so it requires terminal access. */
+/** The result of a command in one task. Only users who may open a terminal see it, because the output can contain secrets. */
 export const commandResult = z.object({
   serviceName: z.string(),
   task: z.string(),
@@ -106,7 +106,7 @@ export const operationStep = z.object({
 })
 export type OperationStep = z.infer<typeof operationStep>
 
-/** A running or finished action, as shown in the tray. The main process keeps it, so it survives reloads. */
+/** A running or finished action, as shown in the operations tray. The main process stores it, so it survives page reloads. */
 export const operation = z.object({
   id: z.string(),
   connectionId: z.string(),
@@ -133,7 +133,7 @@ export const operation = z.object({
   /** The current activity or the outcome, in one clause. */
   detail: z.string(),
   error: appErrorData.nullable(),
-  /** The exit code of the job that the operation ran or, in a deploy, of a job that failed. */
+  /** If the operation ran a job, the job's exit code. For a deploy, it is set only if a job failed. */
   exitCode: z.number().int().optional(),
   startedAt: z.iso.datetime(),
   endedAt: z.iso.datetime().nullable(),

@@ -20,7 +20,7 @@ export const personDraft = z.object({
 })
 export type PersonDraft = z.infer<typeof personDraft>
 
-/** An enabled rule that is disabled when its owner's token is revoked or expires. */
+/** An active automation rule. It will be disabled if its owner's token is revoked or expires. */
 export const ownedRule = z.object({ id: z.string(), name: z.string(), connectionId: z.string() })
 export type OwnedRule = z.infer<typeof ownedRule>
 

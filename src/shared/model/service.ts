@@ -11,7 +11,7 @@ export const serviceMode = z.discriminatedUnion('kind', [
 export type ServiceMode = z.infer<typeof serviceMode>
 
 export const publishedPort = z.object({
-  /** Null if Docker has not assigned one yet. */
+  /** Null if Docker has not assigned a port yet. */
   published: z.number().int().nullable(),
   target: z.number().int(),
   protocol: z.enum(['tcp', 'udp', 'sctp']),
@@ -28,7 +28,7 @@ export const taskNeeds = z.object({
   generic: z.record(z.string(), z.number()),
   /** The maximum number of replicas per node. 0 means no limit. */
   maxPerNode: z.number().int(),
-  /** From the registry, such as `linux/amd64`. An omitted OS or architecture, or an empty list, matches all. */
+  /** The image's platforms, such as `linux/amd64`. An empty list, OS or architecture matches any node. */
   platforms: z.array(z.string()),
   /** Required volume and log plugins, such as `rexray`. */
   plugins: z.array(z.object({ type: z.enum(['Volume', 'Log']), name: z.string() })),
@@ -48,7 +48,7 @@ export const serviceData = z.object({
 })
 export type ServiceData = z.infer<typeof serviceData>
 
-/** The volumes of the local driver, on a disk or on a share. */
+/** The names of all volumes that use Docker's `local` driver, including NFS and CIFS shares. */
 export const volumeNames = ({ localVolumes, shares }: ServiceData): readonly string[] =>
   shares === undefined ? localVolumes : [...localVolumes, ...shares]
 
@@ -181,8 +181,8 @@ export const isJob = (service: Pick<Service, 'mode'>): boolean =>
   service.mode.kind === 'replicated-job' || service.mode.kind === 'global-job'
 
 /**
- * Marks a service that Swarmdeck has run as a job. After the first run, it can no longer be recognized by having
- * 0 replicas.
+ * Marks a service that Swarmdeck has run as a job. Such a service is first recognized by having 0 replicas, but the
+ * first run changes its replica count.
  */
 export const RUN_ONCE_LABEL = 'swarmdeck.run-once'
 

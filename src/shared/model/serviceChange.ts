@@ -23,7 +23,7 @@ function changeSchema<const Fields extends readonly [string, ...string[]], Value
 ) {
   return z.object({
     field: z.enum(fields),
-    /** If set and the current value differs, the action fails with `engine.conflict`. */
+    /** The expected current value. If the actual value differs, the action fails with `engine.conflict`. */
     from: value.nullable().optional(),
     to: value.nullable(),
   })
@@ -46,7 +46,7 @@ export const mountSetting = z.object({
   readOnly: z.boolean().default(false),
   /** Applies only to tmpfs. */
   sizeBytes: nonNegativeInt.nullable().default(null),
-  /** The original target of an edited mount. Its other options, such as those of a share, are preserved. */
+  /** For an edited mount, its target before the edit. Used to find and preserve the mount's other options. */
   was: name.optional(),
 })
 export type MountSetting = z.infer<typeof mountSetting>

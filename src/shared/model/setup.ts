@@ -21,7 +21,7 @@ export const repair = z.object({
   note: z.string(),
   /** The problem, such as `Docker is not installed`. */
   finding: z.string(),
-  /** True if the server cannot join without this fix. If the user deselects it, it must be applied manually. */
+  /** True if the server cannot join without this fix. A user who deselects the fix must apply it manually. */
   needed: z.boolean(),
   chosen: z.boolean(),
 })
@@ -45,7 +45,7 @@ export const setup = z.object({
   id: z.string(),
   /** `new` creates a swarm. `join` adds servers to the swarm of `connectionId`. */
   kind: z.enum(['new', 'join']),
-  /** The swarm to join. For a new swarm, this is set to its saved connection once a run has started. */
+  /** The connection of the swarm to join. For a new swarm, the connection that is saved once the setup starts. */
   connectionId: z.string().nullable(),
   createdAt: z.iso.datetime(),
   updatedAt: z.iso.datetime(),
@@ -57,14 +57,14 @@ export const setup = z.object({
   secretsMissing: z.array(z.string()),
   checks: z.array(machineCheck),
   reach: z.array(reachProbe),
-  /** The recommended managers, in order, with an explanation (such as why two are not recommended). */
+  /** The recommended managers, in order, with an explanation, such as why a swarm should not have exactly two. */
   recommendation: z.object({ managers: z.array(z.string()), text: z.string() }),
   /** Each server's last known hostname, and its chosen or recommended advertise address. */
   places: z.record(z.string(), z.object({ name: z.string().nullable(), address: z.string().nullable() })),
   repairs: z.array(repair),
   /** The steps that a run would take, excluding repairs. Empty until they are known. */
   steps: z.array(setupStep),
-  /** Why setup cannot run, or null. `details.machineId` identifies the server, and `field` the choice. */
+  /** Why the setup cannot run, or null if it can. `details.machineId` and `field` identify the server and setting at fault. */
   notReady: appErrorData.nullable(),
   /** Servers that have already joined the swarm, and so cannot be removed from the setup. */
   inside: z.array(z.string()),

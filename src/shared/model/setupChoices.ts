@@ -53,7 +53,7 @@ export function machineEndpoint(machine: SetupMachine, shared: SharedLogin): End
 
 export const machinePlan = z.object({
   role: z.enum(['manager', 'worker']),
-  /** The advertise address, which must be one of the server's addresses. Null uses the recommended one. */
+  /** The advertise address, which must be one of the server's addresses. If null, the recommended address is used. */
   advertise: z.string().max(64).nullable(),
 })
 export type MachinePlan = z.infer<typeof machinePlan>

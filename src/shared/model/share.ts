@@ -30,13 +30,13 @@ export const nfsShare = z.object({
     .min(1, 'Enter the exported path.')
     .max(1000)
     .regex(/^\//, 'The export path must start with /.'),
-  /** Docker mounts directly and does not negotiate the version, so `auto` means 4, which most servers support. */
+  /** `auto` means NFSv4, which most servers support, because Docker does not negotiate the version. */
   version: z
     .enum(['auto', ...nfsVersions])
     .default('auto')
     .transform((version) => (version === 'auto' ? '4' : version)),
   readOnly: z.boolean().default(false),
-  /** If the server is unreachable, `soft` returns an error to the program and `hard` blocks it. */
+  /** If the server is unreachable, file operations fail with `soft` and block with `hard`. */
   retry: z.enum(['hard', 'soft']).default('hard'),
   extra,
 })
@@ -112,11 +112,11 @@ export const shareTestLine = z.object({
   plain: z.string(),
   /** The original message from Docker or the system, with passwords removed. */
   engine: z.string().nullable(),
-  /** Measured by writing 16 MiB through to the server. */
+  /** Measured by writing 16 MiB and flushing it to the server. */
   writeBytesPerSecond: z.number().nullable(),
   /** The median of five small synchronous writes. */
   latencyMs: z.number().nullable(),
-  /** Set if root can write to an NFS share, but cannot change owners there. */
+  /** True if root can write to an NFS share but cannot change file ownership. */
   rootSquash: z.boolean().optional(),
 })
 export type ShareTestLine = z.infer<typeof shareTestLine>
@@ -168,7 +168,7 @@ export type MountedShare = z.infer<typeof mountedShare>
 type ShareSpace = Pick<MountedShare, 'totalBytes' | 'freeBytes'>
 
 const NEARLY_FULL_PERCENT = 90
-/** A share with this much free space is not reported as nearly full, regardless of its percentage. */
+/** A share with this much free space is never reported as nearly full, whatever percentage is used. */
 const PLENTY_FREE_BYTES = 100 * 1024 ** 3
 
 export const usedPercent = ({ totalBytes, freeBytes }: ShareSpace): number =>

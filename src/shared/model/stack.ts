@@ -37,7 +37,7 @@ const gitOrigin = gitLocation.extend({
   commit: z.string().max(64),
   /** When the files were read from the repository. A rollback keeps the old time. */
   readAt: z.iso.datetime().optional(),
-  /** The digest of the committed Compose files. It reveals local edits even if the commit is gone. */
+  /** The digest of the Compose files as committed. Used to detect local edits, even if the commit no longer exists. */
   composeDigest: z.string().max(64).optional(),
 })
 export type GitOrigin = z.infer<typeof gitOrigin>
@@ -55,7 +55,7 @@ export function lastReadFromGit(
   const readAt = (origin: GitOrigin): string => origin.readAt ?? ''
   const latest = origins.reduce((found, each) => (readAt(each) > readAt(found) ? each : found))
   if (latest.readAt !== undefined) return latest
-  // Older releases recorded no time. For those, a commit that was deployed before indicates a rollback.
+  // Older releases did not record `readAt`, so skip rollbacks by finding commits that had already been deployed.
   return origins.find(({ commit }, at) => origins.slice(at + 1).every((older) => older.commit !== commit))
 }
 
@@ -71,13 +71,13 @@ export const stackSource = z.object({
   readsDotEnv: z.boolean().optional(),
   /** The active profiles. Services in other profiles are excluded. */
   profiles: z.array(z.string()).default([]),
-  /** If true, profiles apply on load, as in `docker compose`. Otherwise a file with profiles must be adapted. */
+  /** If true, `profiles` filters the services on load, as in `docker compose`. Otherwise a file with profiles must first be adapted for Swarm. */
   choosesProfiles: z.boolean().optional(),
-  /** Secret files that are not supplied again. Their live secrets stay unchanged. */
+  /** Paths of secret files that are left out of `files`. The secrets already deployed from them stay unchanged. */
   kept: z.array(filePath).max(500).optional(),
   /** The ID of a revision whose variables are inherited, unless `env` overrides them. */
   variablesOf: z.string().max(100).optional(),
-  /** Names of variables that are not inherited from that revision. */
+  /** Names of variables that are not inherited from the revision in `variablesOf`. */
   withoutVariables: z.array(z.string()).max(1000).optional(),
   /**
    * The local folder that the files came from, and the home folder. They provide PWD and HOME. As in the Docker
@@ -179,7 +179,7 @@ export const adaptation = z.object({
   way: z.string().nullable(),
   /** Input for the selected alternative, such as an image name. */
   text: z.string().nullable(),
-  /** For a `build` key, the interpolated values for the image.build form. `context` is as written in the file. */
+  /** For a `build` key, the values that prefill the image build form, with variables expanded. `context` is as written in the file. */
   build: z
     .object({
       /** The image name from `text`, normalized for Docker. */
@@ -217,14 +217,14 @@ export const planField = z.object({
 })
 export type PlanField = z.infer<typeof planField>
 
-/** A volume's state on each node that can run its tasks or that already has it. */
+/** A volume's state on each node that already has the volume or can run a task that mounts it. */
 export const planVolume = z.object({
   /** The driver and options in the files, such as `type: nfs`, without passwords. Null for an external volume. */
   asked: z.record(z.string(), z.string()).nullable(),
   nodes: z.array(
     z.object({
       hostname: z.string(),
-      /** `differs`: it exists with other options, which will not change. `unread`: the node was unreachable. */
+      /** `differs`: the volume exists with different options, which a deploy does not change. `unread`: the node was unreachable. */
       state: z.enum(['there', 'differs', 'absent', 'unread']),
       options: z.record(z.string(), z.string()),
       /** The option keys that differ. Can include `password`, even though `options` omits it. */
@@ -327,7 +327,7 @@ export const stackRevision = z.object({
   created: z.number().int(),
   updated: z.number().int(),
   removed: z.number().int(),
-  /** Where its files came from. */
+  /** The repository and commit that the revision's files came from. */
   git: stackSource.shape.git,
 })
 export type StackRevision = z.infer<typeof stackRevision>

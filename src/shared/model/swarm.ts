@@ -47,7 +47,7 @@ export const swarmSettings = z.object({
 })
 export type SwarmSettings = z.infer<typeof swarmSettings>
 
-/** The settings as Docker reports them. There are no limits, because the CLI accepts values outside ours. */
+/** The settings as Docker reports them. Ranges are not validated, because the Docker CLI allows values that Swarmdeck does not. */
 export const liveSwarmSettings = z.object({
   taskHistory: z.number(),
   heartbeatSeconds: z.number(),
@@ -90,7 +90,7 @@ export const swarmDetails = z.object({
   createdAt: z.string(),
   updatedAt: z.string(),
   settings: liveSwarmSettings,
-  /** In seconds. Set when the swarm is created. */
+  /** One tick is one second. Ticks are set when the swarm is created. */
   electionTicks: z.number().int(),
   heartbeatTicks: z.number().int(),
   autolock: z.boolean(),
@@ -99,9 +99,9 @@ export const swarmDetails = z.object({
   defaultAddressPool: z.array(z.string()),
   subnetSize: z.number().int(),
   dataPathPort: z.number().int(),
-  /** Shows four characters at each end of the secret (`SWMTKN-1-3p9k…x7q2`). `swarm.joinToken` has it in full. */
+  /** Join tokens with the middle hidden, such as `SWMTKN-1-3p9k…x7q2`. `swarm.joinToken` returns a full token. */
   maskedTokens: z.object({ worker: z.string(), manager: z.string() }),
-  /** `host:2377` that a new node would be given. */
+  /** The manager address for `docker swarm join`, as `host:2377`. */
   joinAddress: z.string(),
   /** Set if the connected manager has a stale address. */
   oldAddress: oldAddress.nullable(),
@@ -133,7 +133,7 @@ export const nodeCertificate = z.object({
   hostname: z.string(),
   from: z.iso.datetime().nullable(),
   until: z.iso.datetime().nullable(),
-  /** Signed by the current root (from the node's TLSInfo; true for all nodes outside a rotation). */
+  /** Whether the current root CA signed the certificate, according to the node's TLSInfo. False only during a CA rotation. */
   currentRoot: z.boolean(),
   /** Why the certificate could not be read. */
   error: appErrorData.nullable(),
@@ -166,12 +166,12 @@ export const managerDiagnosis = z.object({
   name: z.string(),
   address: z.string(),
   /**
-   * - `connected`: this connection uses it.
+   * - `connected`: Swarmdeck is connected to this manager.
    * - `running`: Docker is responding and is in the swarm.
    * - `locked`: it is waiting for the unlock key.
    * - `engineDown`: the host is responding, but Docker is not.
    * - `partDown`: Docker is responding, but its swarm component is not running.
-   * - `expired`: like `partDown`, because its certificate has expired.
+   * - `expired`: the swarm component is not running because the node's certificate has expired.
    * - `otherSwarm`: it is in a different swarm, or in none.
    * - `unreachable`: the host is not responding.
    * - `loginRefused`: the host rejected the login. It is not retried automatically.

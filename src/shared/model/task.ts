@@ -27,7 +27,7 @@ export type TaskPhase = z.infer<typeof taskPhase>
 export const task = z.object({
   id: z.string(),
   version: z.number().int(),
-  /** `shop_search.3`, or `service.nodename` for global ones. */
+  /** For example `shop_search.3`, or `service.nodename` for a task of a global service. */
   name: z.string(),
   serviceId: z.string(),
   /** null for global services. */

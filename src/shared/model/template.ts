@@ -33,7 +33,7 @@ export const UNCHECKED_FIRST_VISIT: FirstVisit = {
   note: 'Swarmdeck has not checked this template. Open it right after the deploy, and make sure that it asks for a password that only you know.',
 }
 
-/** The first-visit note of a deployed stack. */
+/** Tells the user how to access a stack that was just deployed from a template. */
 export const stackFirstVisit = firstVisit.extend({
   urls: z.array(z.string()),
 })
@@ -68,7 +68,7 @@ export const templateEntry = z.object({
 export type TemplateEntry = z.infer<typeof templateEntry>
 
 export const templateAnswers = z.object({
-  /** The hostname of the node for the stack's data. Empty if it has no data. */
+  /** The hostname of the node that will store the stack's data. Empty if the stack has no data. */
   node: z.string().max(255),
   domain: domainName,
   /** Published on every node. Null if the stack is reachable only through its domain. */

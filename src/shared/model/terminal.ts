@@ -11,7 +11,7 @@ export type TerminalSize = z.infer<typeof terminalSize>
 export const terminalTarget = z.discriminatedUnion('kind', [
   /** In the task's container. */
   z.object({ kind: z.literal('task'), id: z.string().min(1) }),
-  /** On the node itself, as the user of the node's connection. */
+  /** On the node itself, as the user that Swarmdeck connects with. */
   z.object({ kind: z.literal('node'), id: z.string().min(1) }),
 ])
 export type TerminalTarget = z.infer<typeof terminalTarget>
@@ -34,9 +34,9 @@ export const terminal = z.object({
   /** `shop_api.3`, or the node's host name. */
   name: z.string(),
   nodeId: z.string(),
-  /** Host name of the node that it runs on. */
+  /** The host name of the node that runs the shell. */
   node: z.string(),
-  /** The requested shell. Empty picks the best available one. */
+  /** The requested shell. If empty, the best available shell is used. */
   wantedShell: z.string(),
   /** Empty for the container's default user. */
   wantedUser: z.string(),

@@ -56,7 +56,7 @@ export type VolumeFailure = z.infer<typeof volumeFailure>
 export const failedMount = volumeFailure.extend({ volume: z.string() })
 export type FailedMount = z.infer<typeof failedMount>
 
-/** All volumes of one name. Anonymous ones have a name of 64 hexadecimal digits. */
+/** The volumes that have the same name across nodes. An anonymous volume's name is 64 hexadecimal digits. */
 export const volume = z.object({
   name: z.string(),
   anonymous: z.boolean(),
@@ -72,7 +72,7 @@ export const volume = z.object({
   failures: z.array(volumeFailure),
   /** The size and free space of a mounted share, as of its last check. */
   space: mountedShare.pick({ totalBytes: true, freeBytes: true }).optional(),
-  /** Why its share is not responding, as of the last check. */
+  /** Why the volume's network share did not respond to the last check. */
   shareProblem: z.string().optional(),
 })
 export type Volume = z.infer<typeof volume>

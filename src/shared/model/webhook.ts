@@ -24,7 +24,7 @@ export const publicAddress = z
 export const webhook = z.object({
   /** False on the desktop, which listens on no port. */
   isServed: z.boolean(),
-  /** Whether the webhook has a secret, which enables it. */
+  /** True if the webhook is enabled, which is the case whenever it has a secret. */
   isOn: z.boolean(),
   /** Whether the secret survives a restart. */
   isSaved: z.boolean(),

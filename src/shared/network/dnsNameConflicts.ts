@@ -1,4 +1,4 @@
-// Finds names that services from different stacks share on one network. Docker's DNS can resolve to any of them.
+// Finds DNS names that services from different stacks share on one network. Such a name can resolve to any of the services.
 
 export interface NamedService {
   readonly name: string

@@ -52,7 +52,7 @@ export function validateSubnets(
 }
 
 /**
- * Checks whether a subnet contains a node's address. An overlay on it would capture traffic meant for the nodes.
+ * Checks whether a subnet contains a node's address. An overlay network with that subnet would capture the node's traffic.
  * @returns a message, or null if there is no conflict
  */
 export function findNodeSubnetConflict(

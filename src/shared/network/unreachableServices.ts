@@ -13,7 +13,7 @@ export interface UnreachableServices {
   readonly toNode: string
 }
 
-/** Considers only running services that share a network. Replicas of one service rarely talk to each other. */
+/** Considers only running services that share a network. Ignores traffic between replicas of one service, which is rare. */
 export function findUnreachableServices(
   routes: readonly Pick<BrokenRoute, 'from' | 'to' | 'port'>[],
   services: Iterable<Pick<Service, 'id' | 'name' | 'networks'>>,

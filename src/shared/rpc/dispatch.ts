@@ -8,7 +8,7 @@ import { allStacksRequiredMessage } from '../access/stackScope.ts'
 import { abortable } from './flowControl.ts'
 import { stripResponse, stripResponseInBatches } from './stripResponse.ts'
 
-/** Its input and output are validated at run time against the method's schemas. */
+/** A handler whose input and output are validated at run time against the method's schemas. */
 type UntypedHandler = (input: unknown, context: HandlerContext) => unknown
 
 export interface FoundMethod {
@@ -110,7 +110,10 @@ const stackScopeError = (): AppError =>
     hint: 'Your token is limited to specific stacks.',
   })
 
-/** Returns null if no cluster lookup is needed. Errors: `access.denied`, or `engine.notFound` for other stacks. */
+/**
+ * Checks that a stack-scoped token may access the requested objects. Returns null if there is nothing to check.
+ * Errors: `access.denied`, or `engine.notFound` if an object belongs to another stack.
+ */
 function checkStacks(
   { kind, rules }: Method,
   input: unknown,

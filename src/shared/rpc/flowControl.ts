@@ -5,8 +5,8 @@ import type { CoalescedSource } from '../contract/index.ts'
 import type { Delivery } from '../contract/define.ts'
 
 /**
- * The number of items that can be sent ahead. Lossless streams get enough to fill a connection with 50 ms
- * latency. The others get one, so a slow reader holds at most one stale item while newer ones merge at the source.
+ * How many items can be sent before the reader acknowledges any. Lossless streams get enough to saturate a
+ * connection with 50 ms latency. Other streams get 1, so that a slow reader receives at most one stale item.
  */
 export const initialCredit: Readonly<Record<Delivery, number>> = { lossless: 32, coalesced: 1, latest: 1 }
 
@@ -60,7 +60,7 @@ export async function deliver<T>(
   return deliverMerged(source, credit, send, signal)
 }
 
-/** Pulls the source only while there is credit, so that it waits instead of filling memory. */
+/** Reads from the source only while there is credit, so that unsent items do not pile up in memory. */
 async function deliverEach<T>(
   source: AsyncIterable<T>,
   credit: Credit,
@@ -147,7 +147,7 @@ function release(iterator: AsyncIterator<unknown>): void {
   if (returned !== undefined) Promise.resolve(returned).catch(() => {})
 }
 
-/** The promise's outcome, or `cancelled` as soon as the signal aborts. */
+/** Settles like `promise`, but rejects with `cancelled` as soon as the signal aborts. */
 export function abortable<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise<T>((resolve, reject) => {
     const abort = (): void => reject(new AppError('cancelled', 'The request was canceled.'))

@@ -18,11 +18,11 @@ const credit = z.number().int().min(1).max(10_000)
 export const clientFrame = z.discriminatedUnion('kind', [
   /** Requests a single `result` or `error`. */
   z.object({ v, kind: z.literal('call'), id, method, input: z.unknown().optional() }),
-  /** Opens a stream: `item` while there is credit, then `end` or `error`. */
+  /** Opens a stream. The server sends one `item` frame per credit, and finally `end` or `error`. */
   z.object({ v, kind: z.literal('listen'), id, method, input: z.unknown().optional(), credit }),
-  /** Allows that many more items. */
+  /** Allows the server to send `credit` more items. */
   z.object({ v, kind: z.literal('credit'), id, credit }),
-  /** The server sends no more frames for this ID. */
+  /** Tells the server to send no more frames for this ID. */
   z.object({ v, kind: z.literal('cancel'), id }),
 ])
 export type ClientFrame = z.infer<typeof clientFrame>

@@ -79,7 +79,7 @@ async function settled(): Promise<void> {
   for (let i = 0; i < 20; i++) await tick()
 }
 
-/** A manually fed source that counts its pulls. */
+/** A stream source that the test pushes items into. It counts how often it is read. */
 function pushSource<T>() {
   const items: T[] = []
   let wake = (): void => {}

@@ -8,7 +8,7 @@ import { decodeClientFrame, encodeFrame, type ClientFrame } from './frames.ts'
 import type { RpcTransport } from './transport.ts'
 
 export interface ServeOptions {
-  /** Called with the cause of every `internal` error, which the caller never sees. */
+  /** Called with the cause of every `internal` error. The cause is never sent to the client. */
   readonly onInternalError?: (method: string, error: unknown) => void
 }
 

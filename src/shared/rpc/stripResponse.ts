@@ -26,7 +26,7 @@ const BATCH_SIZE = 2_000
 /** Caches, per method, the immutable list items that are known to need no stripping. */
 const cleanItems = new WeakMap<Method, WeakSet<object>>()
 
-/** Yields to the event loop between batches of a long list. A frozen list signals that its items never change. */
+/** Yields to the event loop between batches of a long list. The items of a frozen list are assumed to be immutable. */
 export async function stripResponseInBatches(
   named: NamedMethod,
   response: unknown,

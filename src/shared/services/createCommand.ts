@@ -38,7 +38,7 @@ export function createCommand(draft: ServiceDraft): string[] {
 const labelFlags = (flag: string, labels: ServiceDraft['labels']): string[] =>
   Object.entries(labels).flatMap(([key, value]) => [flag, `${key}=${value}`])
 
-/** Flags for one section of the draft, whose fields are named like the settings. Unset values are omitted. */
+/** Returns the flags for one section of the draft, such as `limits`. Unset values are omitted. */
 const sectionFlags = (
   part: 'limits' | 'reservations' | 'restart' | 'update' | 'rollback',
   draft: ServiceDraft,

@@ -208,12 +208,12 @@ const isEmpty = (value: unknown): boolean => value === '' || (Array.isArray(valu
 function put(spec: Json, path: readonly string[], value: unknown): Json {
   if (value === null) return getPath(spec, ...path) === undefined ? spec : deletePath(spec, path)
   const [first = ''] = path
-  // Without a policy, Docker replaces one task at a time. A policy without Parallelism replaces all at once.
+  // A new policy needs Parallelism: 1 to match Docker's default. Without the field, all tasks are replaced at once.
   const isNewPolicy = (first === 'UpdateConfig' || first === 'RollbackConfig') && !isRecord(spec[first])
   return withPath(isNewPolicy ? { ...spec, [first]: { Parallelism: 1 } } : spec, path, value)
 }
 
-/** Deletes a value and any parents left empty, because Docker treats an empty policy differently from none. */
+/** Deletes a value and any parents left empty, because Docker treats an empty policy differently from a missing one. */
 function deletePath(spec: Json, path: readonly string[]): Json {
   const after = withPath(spec, path, undefined)
   const parent = path.slice(0, -1)
@@ -284,7 +284,7 @@ function mountOf(raw: unknown): MountSetting[] {
 }
 const optionKeys = { volume: 'VolumeOptions', bind: 'BindOptions', tmpfs: 'TmpfsOptions' } as const
 
-/** @param origin the mount before the edit. Its options for other mount types are dropped. */
+/** @param origin the mount before the edit. Options that do not apply to the new mount type are dropped. */
 function rawMount(origin: Json, { type, source, target, readOnly, sizeBytes }: MountSetting): Json {
   const key = optionKeys[type]
   const others = without(origin, 'Type', 'Source', 'ReadOnly', ...Object.values(optionKeys))

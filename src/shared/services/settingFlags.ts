@@ -17,7 +17,7 @@ export function singleFlag(field: SingleField, value: unknown): string[] {
   return [flag, kind === 'choice' ? textOf(value) || unset : settingKinds[kind].flag(value)]
 }
 
-/** Removals from a list appear only if the change has `from`. */
+/** For a list setting, `-rm` flags are generated only if the change includes the previous value in `from`. */
 export function settingFlags(change: ServiceChange): string[] {
   switch (change.field) {
     case 'image':
@@ -57,7 +57,7 @@ export function settingFlags(change: ServiceChange): string[] {
         (each) => `spread=${each}`,
       )
     case 'ports':
-      // Docker removes the ports with the same target, protocol and mode.
+      // `--publish-rm` needs the full port, because Docker matches on target, protocol and mode.
       return listFlags(change, '--publish', publishFlag, publishFlag)
     case 'mounts':
       return listFlags(change, '--mount', mountFlag, ({ target }) => target)

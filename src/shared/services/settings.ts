@@ -1,6 +1,5 @@
-// Defines every single-value service setting. Each row drives the change schema, Docker flag, form field, diff
-// name, undo, service page and REST API. An incomplete row does not compile. Lists of records, such as ports and
-// mounts, are in serviceSettings.ts.
+// Defines every single-value service setting. The change schema, Docker flags, form, diffs, undo, service page and
+// REST API are all derived from this table. Lists of records, such as ports and mounts, are in serviceSettings.ts.
 import { settingKinds, type KindName } from './settingKinds.ts'
 
 export type SettingSection =
@@ -24,7 +23,7 @@ interface Row {
   /** The section of the form and of the service page. */
   readonly section: SettingSection
   readonly label: string
-  /** Docker's default, which the form shows if the value is not set. Empty leaves the field blank. */
+  /** Docker's default, which the form shows if the value is not set. May be empty. */
   readonly unset: string
   /** True if Docker treats zero as unset and applies a nonzero default. */
   readonly zeroIsUnset?: true

@@ -1,4 +1,4 @@
-// Splits a share's address, in the forms that NAS manuals print, into the fields of a share.
+// Parses the address of a network share, in any of the formats that NAS manuals use.
 import { cifsVersions, nfsVersions, type ShareInput } from '../model/share.ts'
 
 /** Contains only the fields that the text specifies. */
@@ -44,7 +44,7 @@ function decode(text: string): string {
   try {
     return decodeURIComponent(text)
   } catch {
-    // A literal percent sign.
+    // The text is not URL-encoded, so treat its percent signs literally.
     return text
   }
 }

@@ -157,7 +157,7 @@ function decideContainer(
   return options.containers ? remove('includes its logs') : keep('exited containers are not selected')
 }
 
-/** @param keptContainers names, by ID, of the exited containers that are not removed */
+/** @param keptContainers maps the ID of each exited container that is kept to its name */
 function decideImage(
   image: NodeImage,
   keptContainers: ReadonlyMap<string, string>,

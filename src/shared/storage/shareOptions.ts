@@ -28,12 +28,12 @@ export function shareOptions(share: Share, password = ''): Record<string, string
       return { type: 'nfs', device: `:${share.path}`, o: joinOptions(o) }
     }
     case 'cifs': {
-      // mount.cifs splits `ACME\web`, but Docker bypasses it, and the kernel would treat it all as the user name.
+      // Split `ACME\web` into domain and user. mount.cifs normally does this, but Docker calls the kernel directly.
       const [, domain = share.domain, user = share.user] =
         (share.domain === '' ? /^([^\\]+)\\(.+)$/.exec(share.user) : null) ?? []
       const o = [
         `addr=${share.server}`,
-        // `guest` is a mount.cifs option that the kernel does not support. Servers treat any unknown user as a guest.
+        // The kernel has no `guest` option, so log in as a user named guest. Servers treat unknown users as guests.
         `username=${user === '' ? 'guest' : user}`,
         user === '' || password === '' ? '' : passwordOption(password),
         domain === '' ? '' : `domain=${domain}`,
@@ -50,7 +50,7 @@ export function shareOptions(share: Share, password = ''): Record<string, string
 
 const joinOptions = (items: readonly string[]): string => items.filter((part) => part !== '').join(',')
 
-/** Reads one option, such as `addr`, from `o`. Returns null if it is absent. */
+/** Reads one mount option, such as `addr`, from the driver option `o`. Returns null if it is absent. */
 export const mountOption = (options: Options, name: string): string | null => {
   for (const part of (options['o'] ?? '').split(',')) {
     const [key = '', ...rest] = part.split('=')

@@ -28,10 +28,10 @@ const isPassword = (key: string): boolean => /pass/i.test(key)
 /** The kernel reads a doubled comma in a password as one comma. */
 export const escapePassword = (password: string): string => password.replaceAll(',', ',,')
 
-/** @param password unescaped */
+/** @param password the password before its commas are escaped */
 export const passwordOption = (password: string): string => `password=${escapePassword(password)}`
 
-/** Whether a password in `o` contains an unescaped comma, where the kernel would truncate it. */
+/** Whether the mount options contain a password with an unescaped comma. The kernel would cut the password off there. */
 export const hasUnescapedPasswordComma = (o: string): boolean =>
   (o.match(passwordInOptions) ?? []).some((password) => password.replaceAll(',,', '').includes(','))
 

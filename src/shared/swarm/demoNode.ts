@@ -1,2 +1,2 @@
-/** Selects the node that handles a request to the demo engine. The default is the first node. */
+/** The HTTP header that selects which demo node handles a request. The default is the first node. */
 export const demoNodeHeader = 'swarmdeck-demo-node'

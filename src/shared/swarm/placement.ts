@@ -306,7 +306,7 @@ export function assignTasks(
  * Finds what blocks a `start-first` update, in which a new task starts while the old ones are still running.
  * Returns one reason per node that would qualify without the old tasks. Returns null if some node has capacity,
  * or if no node would qualify anyway.
- * @param service the updated service, with the ID of the running one
+ * @param service the new service settings, with the ID of the running service
  */
 export function findStartFirstObstacles(
   service: Placeable,

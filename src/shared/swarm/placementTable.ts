@@ -95,7 +95,7 @@ export function placementTable(
 const onlyFailedRule = ({ failed }: Candidate): PlacementRule | null =>
   failed.length === 1 ? (failed[0] ?? null) : null
 
-/** The key of a required label that the node lacks. A label with a different value is assumed to be intentional. */
+/** The key of a required label that the node lacks. Null if the label has a different value, which is probably intentional. */
 function missingLabel(candidate: Candidate): string | null {
   const constraint = onlyFailedRule(candidate)?.constraint
   const key = constraint === undefined || constraint.includes('!=') ? null : labelKeyOf(constraint)

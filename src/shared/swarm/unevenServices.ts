@@ -76,12 +76,12 @@ export function spreadOf(
     .filter((each) => each.tasks > 0 || nodesWithCapacity.has(each.node))
     .sort((a, b) => b.tasks - a.tasks || a.node.hostname.localeCompare(b.node.hostname, 'en'))
   const mean = activeTasks.length / spread.length
-  // Exclude nodes that are below average but have no capacity for more.
+  // Exclude nodes that have fewer tasks than average but no capacity for more.
   const adjustable = spread.filter((each) => each.tasks > mean || nodesWithCapacity.has(each.node))
   return { service, spread, moves: countMoves(adjustable.map((each) => each.tasks)) }
 }
 
-/** @param counts highest first. If the tasks do not divide evenly, the fullest nodes keep one extra. */
+/** @param counts tasks per node, highest first. If they do not divide evenly, the fullest nodes keep one extra task. */
 function countMoves(counts: readonly number[]): number {
   if (counts.length < 2) return 0
   const total = counts.reduce((sum, each) => sum + each, 0)

@@ -22,6 +22,6 @@ export const pathSegments = (path: string): string[] =>
     .split(/[\\/:]/)
     .filter((name) => name !== '')
 
-/** Returns a named pipe derived from the path on Windows, where Node.js cannot listen on a socket file. */
+/** On Windows, converts the path to a named pipe, because Node.js cannot listen on a socket file there. */
 export const toSocketPath = (path: string, platform: string): string =>
   platform === 'win32' ? `\\\\.\\pipe\\${pathSegments(path).join('-')}` : path

@@ -20,7 +20,7 @@ export function shellWords(
     } else if (char === '\\') {
       const next = line.charAt(index + 1)
       if (next === '') return { problem: 'The command ends with an unescaped backslash.' }
-      // Within double quotes a backslash is literal unless it escapes one of these (POSIX 2.2.3).
+      // Within double quotes, a backslash escapes only `"`, `\`, `$` and the backtick (POSIX 2.2.3).
       word = (word ?? '') + (quote === '"' && !asDocker && !'"\\$`'.includes(next) ? `\\${next}` : next)
       index++
     } else if (quote === '"') {

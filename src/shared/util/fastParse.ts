@@ -3,9 +3,9 @@ import { z } from 'zod'
 
 /** A schema is compiled once its total parse time exceeds this. */
 const COMPILE_AFTER_MS = 30
-/** A value with a list of this length comes from a large swarm, so its schema is compiled at once. */
+/** A list this long indicates a large swarm, so the schema is compiled immediately. */
 const LONG_LIST_LENGTH = 500
-/** The first calls are slow for other reasons: zod initializes the schema, and the machine is busy starting Swarmdeck. */
+/** The first calls do not count toward the parse time, because schema initialization and app startup slow them down. */
 const WARM_UP_CALLS = 10
 const usage = new WeakMap<z.ZodType, { calls: number; ms: number }>()
 const compiled = new WeakMap<z.ZodType, z.ZodType>()

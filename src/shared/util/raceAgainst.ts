@@ -1,6 +1,6 @@
 /**
- * Use this instead of `Promise.race([work, failure])` in a loop. A race keeps its result in memory for as long as the other
- * promise is pending, which for a stream means every chunk until the stream ends.
+ * Use this instead of `Promise.race([work, failure])` in a loop. `Promise.race` retains each result while `failure`
+ * is pending, so every chunk of a stream would stay in memory until the stream ends.
  */
 export function raceAgainst(failure: Promise<never>): <T>(work: Promise<T>) => Promise<T> {
   const waiting = new Set<(error: unknown) => void>()

@@ -1,4 +1,4 @@
-// Runs actions without an app, using the tools that a test supplies.
+// Runs actions without starting Swarmdeck. The test supplies their dependencies (tools).
 import { bindTools } from '../../main/core/actions/defineAction.ts'
 import type { ActionTools } from '../../main/core/actions/tools.ts'
 import { alwaysOnActions } from '../../main/features/alwaysOn/actions.ts'

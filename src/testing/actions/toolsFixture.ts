@@ -1,4 +1,4 @@
-// Action tools for tests. By default, they connect to nothing and store nothing.
+// Fake dependencies (tools) for actions. By default, they connect to nothing and store nothing.
 import { PendingPlans } from '../../main/features/stacks/pendingPlans.ts'
 import { buildVersion } from '../../main/features/apps/buildVersion.ts'
 import { stackFileTools } from '../../main/features/stacks/syncStackFile.ts'

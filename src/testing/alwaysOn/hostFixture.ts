@@ -1,4 +1,4 @@
-// For tests: two real applications in one process. The SSH connection, Docker and outgoing HTTP are faked.
+// Runs a desktop app and an always-on host in one test process. SSH, Docker and outgoing HTTP are faked.
 import { cpSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
@@ -33,7 +33,7 @@ export async function waitForEnd(client: Client, id: string): Promise<Operation>
   throw new Error('The operation did not finish.')
 }
 
-/** Makes polling depend on `advance` instead of the clock. */
+/** Installs fake timers, so that polling happens only when the test calls `advance`. */
 export function fakePolling(): void {
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval', 'Date'] })
   vi.spyOn(Clusters.prototype, 'connectAll').mockResolvedValue()
@@ -95,7 +95,7 @@ export interface FakeLink {
 
 export const lostConnection = new AppError('rpc.disconnected', 'The connection was lost.')
 
-/** Both sides see every cluster as the same swarm. */
+/** Connects the desktop app to the always-on host. On both, every connection test reports the same swarm ID. */
 export async function attach(desktop: Instance, host: Instance): Promise<FakeLink> {
   const link: FakeLink = { error: null, attempts: 0, intercept: () => {} }
   const { handlers, context } = host.app

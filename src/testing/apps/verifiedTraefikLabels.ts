@@ -1,4 +1,4 @@
-// Labels verified against a real Traefik 3.7.9. Lab tests verify them again, and unit tests compare with them.
+// Labels known to work with Traefik 3.7.9. Lab tests run them against Traefik, and unit tests use them as expected values.
 export const verifiedTraefikLabels = {
   'traefik.enable': 'true',
   'traefik.http.routers.shop.rule': 'Host(`shop.example.com`)',

@@ -1,4 +1,4 @@
-// Rules on a real database, with actions that run until the test finishes them.
+// Runs automation rules with a real database and fake actions. Each action runs until the test calls `finish`.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -62,7 +62,7 @@ export async function testAutomation(overrides: Partial<AutomationDeps> = {}) {
     ruleStore,
     database: store.database,
     started,
-    /** Finishes the action that started last. Resolves after the runner has started the next one or recorded the run. */
+    /** Finishes the most recently started action. Resolves once the next action has started or the run is recorded. */
     finish: async (result: Partial<Operation> | Error = {}): Promise<void> => {
       pending.pop()?.(result)
       await new Promise((resolve) => setImmediate(resolve))

@@ -1,4 +1,4 @@
-// For tests: an S3 bucket on loopback that is as strict as the providers are. Like Cloudflare R2, it requires parts of one size.
+// A fake S3 bucket on loopback that enforces real providers' restrictions. Like Cloudflare R2, it requires equal-sized upload parts.
 // With `versioned`, a delete only hides an object, as on Backblaze B2. With `locked`, it behaves like Amazon S3 with Object Lock.
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
@@ -26,12 +26,12 @@ interface Reply {
 
 export interface FakeBucket {
   readonly place: Extract<BackupLocation, { kind: 's3' }>
-  /** By key, oldest first. */
+  /** The versions of each object key, oldest first. */
   readonly versions: Map<string, Version[]>
   readonly uploads: Map<string, Upload>
   /** The part sizes of each completed upload. */
   readonly completed: number[][]
-  /** Replies to the next PUT requests. */
+  /** Queued error responses. Each PUT request consumes one. */
   readonly failures: Reply[]
   readonly close: () => void
 }

@@ -1,5 +1,5 @@
-// Starts a real local S3 server (SeaweedFS) for tests. SEAWEEDFS_PATH is the path of its `weed` binary;
-// otherwise it is installed from conda-forge.
+// Starts a real local S3 server (SeaweedFS) for tests. Set SEAWEEDFS_PATH to the path of the `weed` binary. If
+// the variable is unset, SeaweedFS is installed from conda-forge.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -18,7 +18,7 @@ export const hasS3Server = configuredBinary !== '' || isOnPath('micromamba')
 export interface S3Server {
   readonly place: Extract<BackupLocation, { kind: 's3' }>
   readonly secretKey: string
-  /** An independent client for the bucket. */
+  /** An S3 client that lets tests inspect the bucket without going through Swarmdeck. */
   readonly client: S3mini
   readonly stop: () => Promise<void>
 }

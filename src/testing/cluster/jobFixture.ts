@@ -39,11 +39,11 @@ esac
 `
 /** Keeps the scripts from using the test host's real systemd. */
 const systemdRun = '#!/bin/sh\nexit 1\n'
-/** Replaces the /proc lookup. */
+/** Replaces the shell functions that find the Docker daemon in /proc. */
 const fakeEngineFunctions =
   'is_engine() { [ -e "$FAKE/engine" ] && [ ! -e "$FAKE/stop-fails" ]; }; find_engine() { echo 1; }'
 
-/** Blocks until the `go` file exists, so that a test can interrupt it. It also ends if the folder is deleted. */
+/** A script that blocks until the file `go` exists or the test folder is deleted, so that a test can interrupt the job. */
 export const blockingChange = (then: string): string =>
   `: >"$FAKE/reached"; while [ -d "$FAKE" ] && [ ! -e "$FAKE/go" ]; do sleep 0.05; done; ${then}`
 
@@ -75,7 +75,7 @@ export function createFakeJobNode([program = 'sh', ...flags]: readonly string[] 
   writeFileSync(join(fake, 'systemd-run'), systemdRun, { mode: 0o755 })
   writeFileSync(join(fake, 'engine'), '')
 
-  /** Returns the job's guard process. */
+  /** Starts the job and returns the process that supervises it. */
   function start(job: JobScripts): ChildProcess {
     for (const name of ['status', 'changed', 'finished', 'trial', 'kept', 'undone']) {
       rmSync(join(dir, name), { force: true })
@@ -134,7 +134,7 @@ export function createFakeJobNode([program = 'sh', ...flags]: readonly string[] 
     workerId: (): string => readFileSync(at('swarmdeck.lock', 'who'), 'utf8').split(' ')[0] ?? '',
     close: (): void => {
       guard?.kill('SIGKILL')
-      // A job in its trial period would otherwise run for minutes.
+      // Kill the job, because it would keep running for minutes if it is in its trial period.
       shell(
         `${processFunctions}\nwork=$(cat "$dir/worker" 2>/dev/null); ! lives "$work" || kill -KILL "\${work%% *}"`,
       )

@@ -7,7 +7,7 @@ import { openHost } from '../../main/core/hosts/openHost.ts'
 export const localDeps = (folder: string): TransportDeps => ({
   homeDir: folder,
   env: { PATH: process.env['PATH'] },
-  // Tests use the local shell as the shell of a node, which Swarmdeck allows only on Linux.
+  // Report macOS as Linux, because tests use the local shell as a node's shell, which Swarmdeck allows only on Linux.
   platform: process.platform === 'darwin' ? 'linux' : process.platform,
   dataDir: folder,
   log: () => {},

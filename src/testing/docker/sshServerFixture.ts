@@ -20,8 +20,8 @@ export interface SshServer {
  * @param options.login accepts or rejects each authentication attempt
  * @param options.engine serves forwarded sockets. If omitted, forwarding is refused.
  * @param options.socket the engine's socket path. If omitted, any path works.
- * @param options.command handles each command. Its start, output and exit code arrive in a single write, as they
- *   can on a busy client.
+ * @param options.command handles each command. The start confirmation, output and exit code are sent in a single
+ *   write, because a busy client can receive them all at once.
  */
 export async function startSshServer(options: {
   keys?: ReadonlyArray<'ed25519' | 'ecdsa'>

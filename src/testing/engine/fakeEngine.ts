@@ -1,4 +1,4 @@
-// The Docker Engine API server for unit tests. It records every request, and the test scripts the responses.
+// A fake Docker Engine API server for unit tests. It records every request and returns responses that the test defines.
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer, type IncomingHttpHeaders, type IncomingMessage, type ServerResponse } from 'node:http'
@@ -34,8 +34,8 @@ export interface FakeResponse {
 }
 
 /**
- * Returns undefined to pass the request on. Errors from the demo engine's checks become error responses; any other
- * exception fails the test run.
+ * Returns undefined to pass the request to the next handler. Validation errors thrown by the demo engine's helpers
+ * become error responses. Any other exception fails the test run.
  */
 export type FakeHandler = (
   request: FakeRequest,

@@ -13,7 +13,7 @@ export class FakeMachines {
   readonly changes: string[] = []
   /** Called with `machine METHOD /path` before each request is handled. */
   onRequest: (request: string) => void = () => {}
-  /** Whether each client process is still running, by its sender header. */
+  /** Maps the `x-sender` header of each simulated client to a function that returns whether it is still running. */
   readonly #senders = new Map<string, () => boolean>()
   readonly #engines = new Map<string, FakeEngine>()
 
@@ -113,7 +113,7 @@ export class FakeMachines {
   }
 
   #respond(machine: FakeMachine, { method, path, query, headers, body }: FakeRequest): FakeResponse {
-    // The code of a "killed" client keeps running in the test, so its requests are dropped here.
+    // A simulated crash does not stop the client's code, so drop its requests here.
     if (this.#senders.get(String(headers[senderHeader]))?.() === false) return { disconnect: true }
     const line = `${method} ${path}`
     this.onRequest(`${machine.name} ${line}`)

@@ -31,7 +31,7 @@ export interface FakeSwarmOptions extends Partial<Omit<FakeSwarm, 'nodes' | 'ser
 const ingress = { Id: 'ingress1', Name: 'ingress', Driver: 'overlay', Scope: 'swarm', Ingress: true }
 const placeholders = (length: number) => Array.from({ length }, (_, index) => ({ ID: `${index}` }))
 
-/** The engine of node1. Tests may change any field at any time. */
+/** A fake Docker Engine that acts as node1. Tests may change any field at any time. */
 export class FakeSwarm extends FakeEngine {
   state: 'inactive' | 'pending' | 'active' | 'error' | 'locked' = 'active'
   manager = true

@@ -39,7 +39,7 @@ export interface FakeMachine {
   newSwarmId?: string
   /** Simulates a power loss: nothing responds. */
   dead: boolean
-  /** Replaces the response to the next matching request. With `after`, the request still takes effect. */
+  /** Replaces the response to the next matching request. If `after` is true, the request still takes effect. */
   fault: { readonly path: RegExp; readonly response: FakeResponse; readonly after?: boolean } | null
   /** How many of the next overlay probes from this machine get no response. */
   overlayFailures: number
@@ -328,7 +328,7 @@ export class MachinesApi {
   }
 
   #node(node: FakeNode): unknown {
-    // The record left by a join that was interrupted before the node reported its description.
+    // An interrupted join leaves behind a node that has no description.
     if (node.machine === '') {
       return {
         ID: node.id,
@@ -401,7 +401,7 @@ export class MachinesApi {
   #tasks(machine: FakeMachine, query: URLSearchParams): unknown {
     const { nodes, services } = this.#swarm(machine)
     const filters = taskFilters.parse(JSON.parse(query.get('filters') ?? '{}'))
-    // This fake schedules nothing, so nodes are always empty.
+    // This fake has no scheduler, so filtering tasks by node always returns an empty list.
     if (filters.node !== undefined) return []
     const wanted = filters.service?.[0] ?? ''
     const network = services.get(wanted)?.spec.TaskTemplate.Networks?.[0]?.Target ?? ''
@@ -415,7 +415,7 @@ export class MachinesApi {
       }))
   }
 
-  /** Every probed address responds, unless either machine is configured to fail. */
+  /** A probe succeeds unless its source or target machine is configured to fail. */
   #simulateOverlayProbe(machine: FakeMachine, script: string): string {
     const fails = machine.isolated || machine.overlayFailures > 0
     machine.overlayFailures = Math.max(0, machine.overlayFailures - 1)

@@ -8,7 +8,7 @@ import type { ActionInput } from '../../shared/actions/index.ts'
 /**
  * Resolves once the process is dead.
  *
- * @param step the index of the step during which it is killed
+ * @param step the index of the step during which the process is killed
  * @param beforeKill delays the kill until a condition holds
  */
 export async function killDuringStep(

@@ -114,7 +114,7 @@ export function resetServers(): void {
   inVm('sh', '-c', script.join('; '))
 }
 
-/** Checks Docker's folders first to skip clean nodes, because starting the Docker CLI takes seconds in the VM. */
+/** Skips the cleanup if Docker's folders are already empty, because starting the Docker CLI takes seconds in the VM. */
 const CLEAN_NODE_SCRIPT = [
   'cd /var/lib/docker',
   'left() { find containers volumes -mindepth 1 -maxdepth 1 -type d -printf "%f "; }',

@@ -14,7 +14,7 @@ export const context: HandlerContext = {
   caller: { via: 'rest', user: 'ana' },
 }
 
-/** Responses that the connection and the cluster feed need. */
+/** The responses needed to connect and load the cluster state. */
 const defaultBodies: Readonly<Record<string, unknown>> = {
   '/version': { Version: '26.1', ApiVersion: '1.45', MinAPIVersion: '1.24' },
   '/_ping': 'OK',

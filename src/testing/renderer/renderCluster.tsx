@@ -153,7 +153,7 @@ export function renderCluster(
       async *listen(name, method, input, signal) {
         const response = respond(name, method.input.parse(input), signal ?? new AbortController().signal)
         for await (const item of isIterable(response) ? response : []) yield method.output.parse(item)
-        // An array leaves the stream open, but a generator ends it.
+        // If the handler returned an array or nothing, keep the stream open. A generator ends the stream when it finishes.
         if (response === undefined || Array.isArray(response)) await new Promise(() => {})
       },
     },
@@ -235,7 +235,7 @@ function queue<T>() {
   }
 }
 
-// axe uses a canvas to detect icon fonts, which jsdom does not implement.
+// jsdom has no canvas, which axe uses to detect icon fonts.
 Object.defineProperty(HTMLCanvasElement.prototype, 'getContext', { value: () => null })
 
 /** Returns one line per axe violation. Color contrast needs a real browser and is tested there. */

@@ -5,7 +5,7 @@ import { startWebHost, type WebHost, type WebHostOptions } from '../../main/serv
 
 export const token = 'a-test-token-0123456789'
 
-/** Listens on a free port; `handlers` needs only what the test calls. */
+/** Listens on a free port. `handlers` only has to contain the methods that the test calls. */
 export const startTestHost = (
   handlers: unknown,
   options: Partial<Omit<WebHostOptions, 'handlers'>> = {},

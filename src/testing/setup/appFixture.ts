@@ -26,7 +26,7 @@ import { Setups } from '../../main/features/setup/setups.ts'
 
 export const caller = { via: 'desktop', user: 'ana' } as const
 
-/** Crashes just before or after the nth setup write from now. */
+/** Simulates a crash just before or after a setup is saved for the nth time from now, where n is `at`. */
 export interface CrashPoint {
   readonly at: number
   readonly when: 'before' | 'after'
@@ -152,7 +152,7 @@ async function openFakeApp(
     remove: (id) => all.remove(id),
     savedAs: (endpoint) => all.savedAs(endpoint),
     findOtherConnections: (id, swarmId) => all.findOtherConnections(id, swarmId),
-    // The fake servers' addresses are not real.
+    // Do not connect, because the fake servers' addresses do not exist.
     connect: () => {},
     disconnect: (id) => all.disconnect(id),
     engine: (id, signal) =>
@@ -275,7 +275,7 @@ export async function undoSetup(app: SetupApp, id: string): Promise<RunResult> {
   return waitForRun(app, await app.setups.session(id).runner.undo(caller), id)
 }
 
-/** Deliberately long. The wait also ends when the test closes the app. */
+/** A long timeout is safe, because the wait also ends when the test closes the app. */
 const RUN_TIMEOUT_MS = 1_800_000
 
 export async function waitForRun(app: SetupApp, operation: Operation, id: string): Promise<RunResult> {

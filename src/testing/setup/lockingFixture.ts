@@ -14,7 +14,7 @@ function linesOf(fixture: string): string {
   return lines.filter((line) => line.startsWith('certificate ')).join('\n')
 }
 
-/** Gives new swarms the ID in the sample certificate. */
+/** Makes new swarms use the swarm ID from the sample certificate. */
 export function matchCertificate(machines: Iterable<FakeMachine>): void {
   for (const machine of machines) machine.newSwarmId = ours.swarmId
 }

@@ -26,7 +26,7 @@ export const healthyFacts = (
 export { finding, reachProbe }
 
 export interface FakeProbes extends Probes {
-  /** The inspected server IDs in order, with `reach` for each connectivity test. */
+  /** The calls in order: a server ID for each inspection, and the word `reach` for each connectivity test. */
   readonly calls: string[]
   /** The servers passed to the last connectivity test. */
   readonly lastProbed: () => readonly ProbeServer[]

@@ -117,7 +117,7 @@ export const sampleConnection = (overrides: Partial<Connection> = {}): Connectio
   ...overrides,
 })
 
-/** Defaults to a running service restart. */
+/** By default, a service restart that is in progress. */
 export const sampleOperation = (overrides: Partial<Operation> = {}): Operation => ({
   id: 'o1',
   connectionId: 'c1',

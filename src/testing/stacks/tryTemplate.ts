@@ -21,7 +21,7 @@ export interface TrialOptions {
   /** Replaces every image, to test this harness without a public registry. */
   readonly image?: string | undefined
   readonly timeoutMs: number
-  /** How long the same tasks must keep running, which exposes a crash loop. */
+  /** How long the tasks must run without being replaced. This detects crash loops. */
   readonly stableMs: number
 }
 
@@ -93,7 +93,7 @@ const composeFile = z.looseObject({
 function adaptToLab(source: StackSource, image: string | undefined): StackSource {
   const files = source.files.map((file) => {
     if (!source.compose.includes(file.path)) return file
-    // YAML 1.1, as Docker reads it: a mode of 0755 is octal.
+    // Parse as YAML 1.1, as Docker does, so that a mode of 0755 is octal.
     const compose = composeFile.parse(parse(file.text, { version: '1.1' }))
     for (const service of Object.values(compose.services)) {
       service.image = image ?? service.image

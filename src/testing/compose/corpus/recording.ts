@@ -24,7 +24,7 @@ export const corpusExisting = {
   secrets: ['outside', 'outside2'],
   configs: ['outside'],
 } satisfies RecordingOptions['existing']
-/** Replaces the file's real folder, which differs between computers. */
+/** The path that recordings use instead of the stack file's real folder, which differs between computers. */
 export const corpusFolder = '/stack'
 
 export interface DeployOptions {

@@ -41,7 +41,7 @@ export interface RecordingOptions {
   readonly apiVersion: string
   /** Names of objects that exist before the deploy. */
   readonly existing?: Readonly<Partial<Record<Kind, readonly string[]>>>
-  /** Digests by image reference, as the CLI requests it. Other images are not found. */
+  /** Maps image references, as the CLI sends them, to digests. Lookups of other images fail. */
   readonly digests?: Readonly<Record<string, string>>
 }
 

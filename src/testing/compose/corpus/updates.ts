@@ -1,4 +1,5 @@
-// Records the state after a first deploy and the CLI's requests for a second. To regenerate the recordings, run:
+// Deploys a stack twice, and records the state after the first deploy and the CLI's requests during the second.
+// To regenerate the recordings, run:
 //   node_modules/.bin/node src/testing/compose/corpus/updates.ts
 import { readFileSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
