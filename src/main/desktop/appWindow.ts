@@ -9,7 +9,7 @@ export class AppWindow {
   readonly native: BrowserWindow
   readonly #queue: DesktopEvent[] = []
   readonly #queued = new EventEmitter()
-  /** Set while `close` waits for the page. */
+  /** Set while `close` waits for the page to allow or block unloading. */
   #onCloseRefused: (() => void) | null = null
   #discardsChanges = false
 
@@ -30,7 +30,7 @@ export class AppWindow {
       if (command === 'browser-forward') this.send({ kind: 'menu', command: 'forward' })
     })
     native.webContents.on('will-prevent-unload', (event) => {
-      // Preventing this event overrides the page's request to stay.
+      // `preventDefault` makes Electron ignore the page's `beforeunload` handler and unload the page.
       if (this.#discardsChanges) event.preventDefault()
       else void this.#confirmDiscard()
       this.#discardsChanges = false
@@ -81,8 +81,8 @@ export class AppWindow {
   }
 
   /**
-   * Electron needs the decision synchronously, but a synchronous dialog would block the main process. The
-   * unload is therefore blocked first, and the close or reload is repeated if the user confirms.
+   * Asks whether to discard unsaved changes. Electron needs a synchronous answer, but a synchronous dialog would
+   * block the main process. So the unload is blocked first, and the close or reload is repeated if the user confirms.
    */
   async #confirmDiscard(): Promise<void> {
     const choice = await showMessage(this.native, {

@@ -1,4 +1,4 @@
-// Reflects the application's state in the operating system: tray, badge, notifications and sleep.
+// Integrates with the operating system: updates the tray and badge, shows notifications, and handles sleep.
 import { app, powerMonitor, powerSaveBlocker } from 'electron'
 import type { Log } from '../core/deps.ts'
 import type { DesktopApplication } from './application.ts'
@@ -57,7 +57,7 @@ export function startBackground({
     showBadge(windows, openAlerts)
   }
   application.onStatusChange(applyStatus)
-  // On Windows, the badge belongs to a window.
+  // On Windows, the taskbar badge is set per window, so apply it again whenever a window gets focus.
   app.on('browser-window-focus', applyStatus)
   applyStatus()
   powerMonitor.on('resume', () => application.resume())

@@ -54,7 +54,7 @@ export function createCommands({ application, windows, tray, options, dataDir }:
     canCheckForUpdates: releasePage !== null,
   })
   const openLog = async (): Promise<void> => {
-    // Not awaited, because it never settles on Linux. It fails if no program is associated with .log files.
+    // Not awaited, because `openPath` never settles on Linux. It fails if no program is associated with .log files.
     void shell.openPath(logFile).then((failure) => failure !== '' && shell.showItemInFolder(logFile))
   }
   const copyDiagnostics = async (): Promise<void> => {
@@ -102,7 +102,7 @@ export function createCommands({ application, windows, tray, options, dataDir }:
         choosePath: async ({ kind, title, defaultPath = '' }) => {
           const { canceled, filePaths } = await dialog.showOpenDialog(window.native, {
             title,
-            // macOS shows no title.
+            // macOS does not show the title of a file dialog, so repeat it as the message.
             message: title,
             defaultPath: expandPath(defaultPath || '~'),
             // SSH keys and Docker's certificates are in hidden folders.

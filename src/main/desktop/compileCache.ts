@@ -5,7 +5,7 @@ import { enableCompileCache } from 'node:module'
 import { join } from 'node:path'
 
 interface CompileCacheOptions {
-  /** Used only for this cache. */
+  /** Must contain nothing but this cache, because the folder is deleted when the build changes. */
   readonly folder: string
   /** The entry bundle. It imports the other bundles by their content hashes, so it identifies the build. */
   readonly entryFile: string
@@ -15,9 +15,9 @@ interface CompileCacheOptions {
 
 /** Affects modules that load afterward. Node writes the cache when the process exits. */
 export function startCompileCache({ folder, entryFile, platform, env }: CompileCacheOptions): void {
-  // The macOS keychain trusts the app's signature, which does not cover bytecode in the data folder.
+  // No cache on macOS: keychain access relies on the app's signature, which does not cover cached bytecode.
   if (platform === 'darwin') return
-  // Node finds cached modules by their path, and an AppImage is mounted at a new path on every start.
+  // No cache for an AppImage: it is mounted at a new path on every start, and Node caches modules by path.
   if (env.APPIMAGE !== undefined) return
   try {
     const buildFolder = join(folder, hash('sha256', entryFile + readFileSync(entryFile, 'utf8')).slice(0, 16))

@@ -1,9 +1,9 @@
-// Draws the tray icon and the taskbar badge. Electron cannot load SVG images, and these depend on the current state.
+// Draws the tray icon and taskbar badge at runtime, because they depend on state and Electron cannot load SVG.
 import { nativeImage, type NativeImage } from 'electron'
 import type { Health } from './health.ts'
 
 type Color = readonly [red: number, green: number, blue: number]
-/** Whether a point of the 16 × 16 grid is covered. */
+/** Returns true if the shape covers this point of the 16 × 16 grid. */
 type Shape = (x: number, y: number) => boolean
 
 const WHITE: Color = [255, 255, 255]
@@ -38,7 +38,7 @@ export function healthIcon(health: Health): NativeImage {
   return draw(hexagon, color, glyph)
 }
 
-/** 1 to 9, then a plus sign. Each has five rows of three pixels, one octal digit per row. */
+/** Bitmaps of the digits 1 to 9 and a plus sign. Each has five rows of three pixels, one octal digit per row. */
 const BADGE_GLYPHS = [
   '26227',
   '71747',

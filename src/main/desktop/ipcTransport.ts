@@ -11,7 +11,7 @@ const CLOSED_CHANNEL = 'swarmdeck:closed'
 interface Session {
   readonly id: string
   readonly listeners: TransportListeners
-  /** Resolves once the transport is served. The page can load faster than the application. */
+  /** Resolves once the application handles requests on this transport. The page may finish loading before that. */
   readonly served: Promise<void>
 }
 
@@ -58,7 +58,7 @@ export function acceptIpcTransports(
     if (typeof id !== 'string' || typeof frame !== 'string') {
       return log('warn', 'Refused an IPC frame that is not text')
     }
-    // The frame was in flight when its transport closed. Repeat the notice in case the page missed it.
+    // This frame belongs to a closed transport. Notify the page again, in case it missed the close message.
     if (id === closedId) return send(CLOSED_CHANNEL, id, 'closed')
     const { listeners, served } = session?.id === id ? session : open(id)
     void served.then(() => listeners.emitMessage(frame))

@@ -54,7 +54,7 @@ export class Lifecycle {
     return this.#exiting.signal
   }
 
-  /** On Microsoft Windows, a shutdown or sign-out is an event of each window. `powerMonitor` does not report it. */
+  /** On Windows, Electron reports a shutdown or sign-out on each `BrowserWindow` instead of on `powerMonitor`. */
   watchSessionEnd({ native }: AppWindow): void {
     native.on('query-session-end', (event) => {
       if (!this.#application?.status().runningWork.length) return
@@ -64,7 +64,7 @@ export class Lifecycle {
   }
 
   requestClose(window: AppWindow): void {
-    // A taskbar's "Close all windows" sends its requests before any window has closed.
+    // Ignore windows that are closing, because the taskbar's "Close all windows" closes them all at the same time.
     const isLast = this.#deps.windows.all.every((other) => other === window || other.isClosing)
     // On macOS, an app stays in the Dock without a window.
     if (!isLast || process.platform === 'darwin') void window.close()
@@ -165,7 +165,7 @@ export class Lifecycle {
   }
 }
 
-/** The start of a sentence about what stops when Swarmdeck quits, or null if nothing does. */
+/** Describes the background work that quitting would stop, as the start of a sentence. Null if there is none. */
 function describeBackgroundWork({ enabledRules, monitoredClusters }: AppStatus): string | null {
   const backgroundWork = [
     ...(enabledRules > 0 ? ['runs your rules'] : []),

@@ -7,7 +7,7 @@ import type { SystemInfo } from '../core/platform/dataDir.ts'
 
 export interface LoginItem {
   isEnabled(): boolean
-  /** @throws AppError `desktop.failed` unless the system reports the new value afterward */
+  /** @throws AppError `desktop.failed` if the operating system did not apply the setting */
   setEnabled(enabled: boolean): void
 }
 
@@ -72,7 +72,7 @@ function xdgItem({ env, homeDir, executable, args }: LoginItemDeps): LoginItem {
     'autostart',
     'swarmdeck.desktop',
   )
-  // An AppImage runs from a temporary mount.
+  // For an AppImage, use the path of the AppImage file, because the executable is on a temporary mount.
   const exec = `Exec=${[env['APPIMAGE'] ?? executable, ...args, '--hidden'].map(quoteExecArgument).join(' ')}`
   return {
     isEnabled() {

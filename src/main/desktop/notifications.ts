@@ -9,7 +9,7 @@ interface Notice {
 }
 
 export function createNotifier(windows: Windows, log: Log): (notice: Notice, onClick: () => void) => void {
-  // On macOS, the first use of this class asks for permission. That should happen now, while the user is present.
+  // On macOS, the first use of `Notification` prompts for permission. Trigger the prompt while the user is present.
   if (process.platform === 'darwin') Notification.isSupported()
   /** Holds references to notifications, because a garbage-collected notification no longer reports clicks. */
   const shown = new Set<Notification>()

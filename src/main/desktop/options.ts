@@ -36,7 +36,7 @@ export function getCliOutput(
   args: readonly string[],
   version: string,
 ): { readonly text: string; readonly exitCode: number } | null {
-  // Launchers put switches first: the AppImage adds --no-sandbox on some systems.
+  // Skip leading flags, because the AppImage launcher inserts --no-sandbox before the command on some systems.
   const command = args.find((arg, index) => !arg.startsWith('-') && args[index - 1] !== '--data')
   if (command === 'serve' || command === 'service') {
     const text = `This is the Swarmdeck desktop app, which has no "${command}" command.

@@ -41,7 +41,7 @@ export async function startShell({ options, dataDir, outDir }: ShellOptions): Pr
     const buttons = { cancel: 'Cancel', yes }
     return (await showMessage(windows.show().native, { type: 'warning', message, detail, buttons })) === 'yes'
   }
-  // macOS passes no arguments to a login item.
+  // macOS cannot pass --hidden to a login item, so check whether the app was opened at login.
   const isHidden =
     options.hidden || (process.platform === 'darwin' && app.getLoginItemSettings().wasOpenedAtLogin)
   const application = (async () => {
@@ -111,6 +111,6 @@ export async function startShell({ options, dataDir, outDir }: ShellOptions): Pr
     if (await tray.ensureShown()) return
     await sleep(1000)
   }
-  // Without a tray, only a window lets the user reach Swarmdeck.
+  // There is no tray, so open a minimized window. Otherwise the user could not access Swarmdeck.
   if (windows.all.length === 0 && !lifecycle.exiting.aborted) windows.open().native.minimize()
 }

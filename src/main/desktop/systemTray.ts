@@ -1,5 +1,5 @@
-// Detects whether the desktop has a system tray. On Linux, Electron creates the icon without an error even if nothing displays
-// it (plain GNOME), and an app that closed to that icon could not be reached.
+// Detects whether the desktop has a system tray. On Linux desktops without a tray (such as plain GNOME), Electron
+// creates the icon without an error, so closing to the tray would leave the app running but inaccessible.
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
@@ -16,7 +16,7 @@ export async function hasSystemTray(platform: NodeJS.Platform, env: NodeJS.Proce
   return found.some((result) => result.status === 'fulfilled' && result.value)
 }
 
-/** The D-Bus protocol of KDE, Xfce, Cinnamon, Waybar and GNOME's AppIndicator extension. */
+/** Detects a D-Bus tray, as used by KDE, Xfce, Cinnamon, Waybar and GNOME's AppIndicator extension. */
 async function hasStatusNotifierHost(env: NodeJS.ProcessEnv): Promise<boolean> {
   const watcher = 'org.kde.StatusNotifierWatcher'
   const args = [
@@ -33,8 +33,8 @@ async function hasStatusNotifierHost(env: NodeJS.ProcessEnv): Promise<boolean> {
 }
 
 /**
- * The older X11 protocol of i3bar, LXDE and similar panels: a tray owns the selection `_NET_SYSTEM_TRAY_S<screen>`. No common
- * command prints the owner of a selection, so this sends the two X11 requests itself.
+ * Detects an older X11 tray, as used by i3bar and LXDE. Such a tray owns the X11 selection `_NET_SYSTEM_TRAY_S<screen>`.
+ * No common command prints the owner of a selection, so this function queries the X server directly.
  */
 async function hasXEmbedTray(env: NodeJS.ProcessEnv): Promise<boolean> {
   const [, display, screen = '0'] = /^:(\d+)(?:\.(\d+))?$/.exec(env.DISPLAY ?? '') ?? []
@@ -58,12 +58,12 @@ async function hasXEmbedTray(env: NodeJS.ProcessEnv): Promise<boolean> {
     const setup = await read(8)
     if (setup[0] !== 1) return false
     await read(setup.readUInt16LE(6) * 4)
-    // InternAtom (16). The high byte is "only if it exists".
+    // X11 InternAtom request (opcode 16). The high byte sets the only-if-exists flag.
     const name = Buffer.from(`_NET_SYSTEM_TRAY_S${screen}`)
     socket.write(Buffer.concat([encodeUint16s(0x0110, 2 + pad(name).length / 4, name.length, 0), pad(name)]))
     const atom = (await read(32)).subarray(8, 12)
     if (atom.readUInt32LE() === 0) return false
-    // GetSelectionOwner (23)
+    // X11 GetSelectionOwner request (opcode 23).
     socket.write(Buffer.concat([encodeUint16s(23, 2), atom]))
     const reply = await read(32)
     return reply[0] === 1 && reply.readUInt32LE(8) !== 0
@@ -78,7 +78,10 @@ const encodeUint16s = (...values: number[]): Buffer =>
   Buffer.from(values.flatMap((value) => [value & 0xff, value >> 8]))
 const pad = (bytes: Buffer): Buffer => Buffer.concat([bytes], Math.ceil(bytes.length / 4) * 4)
 
-/** Empty if the file has no cookie for this display. Each entry has a 16-bit family and four fields with a 16-bit length. */
+/**
+ * Reads a display's cookie from an Xauthority file, or returns an empty buffer if there is none. Each entry has a
+ * 16-bit address family and four fields, each prefixed with a 16-bit length.
+ */
 async function readXCookie(path: string, display: string): Promise<Buffer> {
   const file = await readFile(path).catch(() => Buffer.alloc(0))
   let offset = 0

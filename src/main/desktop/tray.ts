@@ -20,7 +20,7 @@ export class StatusTray {
     this.#actions = actions
   }
 
-  /** Shows the icon if the desktop has a tray at this moment, and resolves to whether it does. */
+  /** Shows the tray icon. Resolves to false if the desktop currently has no tray. */
   async ensureShown(): Promise<boolean> {
     if (!(await hasSystemTray(process.platform, process.env)) || this.#isDestroyed) return false
     if (this.#tray === null) {
@@ -33,7 +33,7 @@ export class StatusTray {
   }
 
   update(summary: HealthSummary): void {
-    // Replacing the menu closes it if it is open.
+    // Skip unchanged summaries, because replacing the menu would close it while the user has it open.
     if (isDeepStrictEqual(summary, this.#summary)) return
     if (summary.worst !== this.#summary.worst) this.#tray?.setImage(healthIcon(summary.worst))
     this.#summary = summary

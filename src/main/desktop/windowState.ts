@@ -38,7 +38,7 @@ export function updateWindowState(dataDir: string, changes: Partial<WindowState>
     // The mode above applies only to a new file.
     chmodSync(getStateFile(dataDir), 0o600)
   } catch {
-    // Not worth an error: the next start uses the default size.
+    // Ignore the error: at worst, the window has the default size at the next start.
   }
 }
 

@@ -76,7 +76,7 @@ export class Windows {
     return window
   }
 
-  /** Sends an event to the current window without showing it, or else to the next window that opens. */
+  /** Sends an event to the current window without focusing it. If no window is open, queues it for the next window. */
   sendQuietly(event: DesktopEvent): void {
     const window = this.#open.at(-1)
     if (window === undefined) this.#pending.push(event)

@@ -5,7 +5,7 @@ import type { Task } from '../../../shared/model/task.ts'
 export const getSlotKey = (task: Pick<Task, 'serviceId' | 'slot' | 'nodeId'>): string =>
   `${task.serviceId}/${task.slot ?? task.nodeId ?? ''}`
 
-/** By slot (or node), then newest first. */
+/** Sorts tasks by slot (by node in a global service), then newest first. */
 export function newestFirst(a: Task, b: Task): number {
   if (a.slot !== null && b.slot !== null && a.slot !== b.slot) return a.slot - b.slot
   if (a.slot === null && b.slot === null && a.nodeId !== b.nodeId) return a.name < b.name ? -1 : 1

@@ -18,7 +18,7 @@ const POLL_INTERVAL_MS = 30_000
 
 /**
  * Throws only if the first read fails. Later reads are retried.
- * @param engine waits for the connection
+ * @param engine returns the Docker client once the cluster is connected
  */
 export async function* watchObjects(
   feed: Feed,

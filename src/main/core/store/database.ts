@@ -66,7 +66,10 @@ export function withStoreErrors<T>(operation: string, work: () => T): T {
   }
 }
 
-/** Commits `write` as one transaction that survives a power cut. Use it before another machine acts on the result. */
+/**
+ * Commits `write` as one transaction that survives a power failure. Use this function if another machine will act
+ * on the saved data.
+ */
 export function writeDurably<T>(database: DatabaseSync, write: () => T): T {
   database.exec('PRAGMA synchronous = FULL')
   try {
@@ -103,7 +106,7 @@ function prepareFolder(dataDir: string): void {
     }
     const entries = readdirSync(dataDir)
     const stats = statSync(dataDir)
-    // Do not restrict a shared folder such as /tmp or a home folder. The database file itself is private.
+    // Do not change the permissions of a shared folder such as /tmp or a home folder. The database file is private.
     const isOurs = (name: string): boolean => name === 'chromium' || name.startsWith('swarmdeck.')
     const ours = entries.includes(fileName) || entries.every(isOurs)
     const shared =
@@ -118,7 +121,7 @@ function prepareFolder(dataDir: string): void {
 
 function preparePrivateFile(path: string): void {
   try {
-    // Set the mode first, because SQLite copies it to the -wal and -shm files.
+    // Set the file permissions before opening the database, because SQLite copies them to the -wal and -shm files.
     closeSync(openSync(path, 'a', 0o600))
     chmodSync(path, 0o600)
   } catch (error) {

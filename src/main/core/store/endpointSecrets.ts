@@ -2,7 +2,7 @@
 import { assertNever } from '../../../shared/errors.ts'
 import { SUDO_HOP, type Endpoint, type SshAuth, type SshHop } from '../../../shared/model/connection.ts'
 
-/** Passwords and passphrases by hop: index 0 is the target itself, 1… the jump hosts in order. */
+/** The password or passphrase for each SSH hop. Index 0 is the target host, followed by the jump hosts in order. */
 export interface EndpointSecrets {
   readonly hops: ReadonlyArray<string | null>
   /** The sudo password on the target, if it differs from the login password. */
@@ -52,8 +52,8 @@ export function canReuseSecret(before: SshHop | undefined, after: SshHop): boole
 }
 
 /**
- * Returns the hops whose secrets were saved for `before` and must not be sent to `after`. The sudo password (`SUDO_HOP`)
- * belongs to the target's user.
+ * Returns the indexes of the saved secrets that must not be reused when an endpoint changes from `before` to `after`.
+ * The sudo password (`SUDO_HOP`) belongs to the user on the target host.
  */
 export function findStaleSecretHops(after: Endpoint, before: Endpoint): number[] {
   const newHops = hopsOf(after)

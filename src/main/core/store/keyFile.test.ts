@@ -57,7 +57,7 @@ it('persists secrets across restarts without affecting the desktop’s secrets',
   })
   await using(file, ({ secrets }) => {
     expect(secrets.get('c1')).toBe('of the browser host')
-    // Both copies must be deleted, so that neither is sent to a different server.
+    // This must delete both the keychain copy and the key file copy, so that neither is sent to a different server.
     secrets.forget('c1', 0)
   })
   await using(keychain, ({ secrets }) => expect(secrets.get('c1')).toBeNull())

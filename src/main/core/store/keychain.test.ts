@@ -53,7 +53,7 @@ function savedPrefixes(): Record<string, string> {
     ]),
   )
 }
-/** Simulates an earlier release on a desktop environment that normally has a keyring but was not running one. */
+/** Saves secrets with Chromium's hardcoded key, as earlier releases did if the desktop's keyring was not running. */
 async function saveUnprotected(): Promise<void> {
   const store = await start(safeStorage('v10'), 'darwin')
   for (const owner of ['prod', 'swarm:s1', 'backup:b1', 'setup:u1:m1', 'setup:u1:node:swarm'])

@@ -61,7 +61,8 @@ async function openKeychain(safeStorage: AsyncSafeStorage, platform: NodeJS.Plat
     (await safeStorage.decryptStringAsync(Buffer.from(sealed))).result
   const weak = platform === 'linux' ? { isWeak: usesHardcodedKey } : {}
   try {
-    // On Linux, this is true even without a keyring, and `getSelectedStorageBackend` only reflects the desktop environment.
+    // On Linux, Electron reports encryption as available even without a keyring, so test it with a probe value.
+    // `getSelectedStorageBackend` does not help, because it only reflects the desktop environment.
     if (await safeStorage.isAsyncEncryptionAvailable()) {
       const isSecure =
         platform !== 'linux' || !usesHardcodedKey(await safeStorage.encryptStringAsync('probe'))

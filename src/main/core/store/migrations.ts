@@ -62,7 +62,8 @@ const steps: readonly string[] = [
     document TEXT NOT NULL
   ) STRICT;
   `,
-  // A locked manager does not report its swarm ID, which is needed to find the saved unlock key.
+  // The last known swarm ID of each connection. It is needed to find the unlock key, because a locked manager
+  // does not report its swarm ID.
   `
   CREATE TABLE seen_swarms (
     connection_id TEXT PRIMARY KEY REFERENCES connections (id) ON DELETE CASCADE,
@@ -224,7 +225,7 @@ const steps: readonly string[] = [
     PRIMARY KEY (swarm_id, since)
   ) STRICT, WITHOUT ROWID;
   `,
-  // The network test schedule, the latest result, and runs of consecutive tests with the same result.
+  // The network test schedule, latest result and history. Consecutive tests with the same result are grouped.
   `
   CREATE TABLE network_tests (
     connection_id TEXT PRIMARY KEY REFERENCES connections (id) ON DELETE CASCADE,

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto'
 
 export const createInstanceId = (): string => `${process.pid} ${randomUUID()}`
 
-/** Rows older than this count as abandoned even if their PID exists, because it has probably been reused. */
+/** Older rows count as abandoned even if a process with their PID exists, because the PID was probably reused. */
 const MAX_AGE_MS = 24 * 60 * 60_000
 
 /**

@@ -16,9 +16,12 @@ interface CachedSecret {
 
 const row = z.object({ owner: z.string(), hop: z.number(), sealed: z.instanceof(Uint8Array) })
 
-/** Owner keys. A connection's key is its ID. An owner with a single secret stores it as hop 0. */
+/**
+ * Builds the keys under which secrets are stored. A connection uses its ID as the key. Each key has numbered slots
+ * called hops, and a single secret is stored as hop 0.
+ */
 export const owners = {
-  /** The credentials of a node's custom route (model/nodeLink.ts). */
+  /** The credentials for a node that has custom connection settings (model/nodeLink.ts). */
   node: (connectionId: string, nodeId: string): string => `node:${connectionId}:${nodeId}`,
   /** The credentials of a server in a setup, or the shared credentials if `machineId` is null. */
   setup: (setupId: string, machineId: string | null): string => `setup:${setupId}:${machineId ?? ''}`,
@@ -44,11 +47,11 @@ export const owners = {
   revision: (revisionId: string): string => `revision:${revisionId}`,
   /** A swarm's unlock key. */
   swarm: (swarmId: string): string => `swarm:${swarmId}`,
-  /** Additional unlock keys that a manager may need, one per hop. */
+  /** Additional unlock keys that a manager may need. Each key is stored under its own hop index. */
   swarmBeside: (swarmId: string): string => `swarm:${swarmId}:beside`,
   /** The unlock key that a swarm backup requires. */
   backup: (backupId: string): string => `backup:${backupId}`,
-  /** The credentials of a backup destination by hop, or its S3 secret key as hop 0. */
+  /** A backup destination's credentials for each SSH hop, or its S3 secret key (stored as hop 0). */
   destination: (name: string): string => `destination:${name}`,
   /** The passphrase that encrypts a destination's backups. */
   destinationPassphrase: (name: string): string => `destinationPassphrase:${name}`,
@@ -107,7 +110,7 @@ export class Secrets {
     for (const { owner, hop, secret } of enteredSecrets) await this.save(owner, hop, secret)
   }
 
-  /** Owners whose secrets were saved with a publicly known key and now last only for this session. */
+  /** Owners whose secrets were deleted from the database because of weak encryption, and are now only in memory. */
   get unsaved(): readonly string[] {
     return [...this.#unsaved]
   }
@@ -146,8 +149,9 @@ export class Secrets {
   }
 
   /**
-   * Saves a secret encrypted if possible, and otherwise for this session only. Each key source has its own copy, so
-   * entering a password in the browser does not make the desktop app prompt again. Errors: `store.failed`.
+   * Encrypts and saves a secret. If encryption is unavailable, the secret lasts only for this session. The desktop app
+   * (keychain) and the browser host (key file) store separate copies, so neither overwrites the other.
+   * Errors: `store.failed`.
    */
   async save(owner: string, hop: number, secret: string): Promise<void> {
     this.#remember(owner, hop, { secret, saved: false })

@@ -94,7 +94,7 @@ export class Activity {
     return this.#deps.getStore(connectionId).exitsSince(swarmId, serviceId, since)
   }
 
-  /** Yields recent events, then new ones. A series of exits is sent again under the same id each time it grows. */
+  /** Yields recent events, then new events. An event that groups task exits is resent with the same id on each exit. */
   async *watch(
     connectionId: string,
     filter: ActivityFilter,

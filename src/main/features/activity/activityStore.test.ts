@@ -91,7 +91,7 @@ describe('a crash loop that lasts for days', () => {
     expect(rows).toBeLessThan(2000)
     expect(countSince(0)).toBe(6000)
     const day = countSince(now - 24 * 60 * MINUTE_MS)
-    // Accurate to one hour.
+    // Older exits are downsampled, so the count may be off by one hour's worth (120 exits).
     expect(Math.abs(day - 2880)).toBeLessThanOrEqual(120)
     const events = store.list('swarm', { limit: 10 })
     expect(events.map(({ type }) => type)).toEqual(['service', 'task'])

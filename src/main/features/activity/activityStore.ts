@@ -44,7 +44,7 @@ export interface ActivityStore {
   /** A service's unexpected task exits. Times use this computer's clock. */
   exitsSince(swarmId: string, serviceId: string, since: number): MetricsHistory['exits']
   markWatched(swarmId: string, since: number, until: number): void
-  /** Null if the swarm was never watched. */
+  /** The time up to which the swarm's activity was recorded, or null if it was never recorded. */
   watchedUntil(swarmId: string): number | null
 }
 
@@ -56,7 +56,7 @@ const MAX_EVENTS = 20_000
 const EXIT_RETENTION_MS = 31 * DAY_MS
 /** A hard limit per swarm. */
 const MAX_EXIT_ROWS = 100_000
-/** Cleanup thresholds. Writes are counted per swarm for pruning, and exits per service for downsampling. */
+/** A swarm's history is pruned after this many writes. */
 const WRITES_PER_PRUNE = 20_000
 const EXITS_PER_DOWNSAMPLE = 500
 /** Exits that are further apart than this are recorded as separate events. */
@@ -129,7 +129,7 @@ export function createActivityStore(database: DatabaseSync): ActivityStore {
     }
   }
 
-  /** Keeps only the first old exit of each hour. Its sequence number preserves the total count. */
+  /** Thins out older task exits to one per hour. Exits are numbered, so the total can still be calculated. */
   const downsampleExits = (swarmId: string, serviceId: string): void => {
     database
       .prepare(

@@ -18,7 +18,7 @@ export function describeServiceChanges(before: unknown, after: unknown, networks
   if (previous === undefined || current === undefined) return []
   return (
     diffFields(previous, current, undefined)
-      // Platforms change along with the image.
+      // Omit platform changes, which are a side effect of changing the image.
       .fields.filter(({ name }) => !name.startsWith('platforms.'))
       .map(describeField)
   )

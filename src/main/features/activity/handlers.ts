@@ -98,7 +98,7 @@ export function clusterHandlers(
 /** For a token limited to some stacks, this many recent events are searched. */
 const MAX_SCANNED_EVENTS = 5000
 
-/** Gap markers are visible to every caller. */
+/** Markers for gaps in the recorded history are visible to every caller. */
 function isInScope(scope: OwnStacks, connectionId: string, { type, actorName }: SwarmEvent): boolean {
   if (type === 'node' || type === 'other') return false
   return (

@@ -29,7 +29,7 @@ export function createActivityFeature(
     containerEnd: async (id, taskId, signal) => {
       const host = nodeLinks.hostUnlessRefused.bind(nodeLinks)
       const end = await readContainerExit({ clusters, nodeLinks: { host } }, id, taskId, signal)
-      // Container exits in the demo are simulated.
+      // Do not record OOM kills in the demo, because its container exits are simulated.
       if (end.outOfMemory && !clusters.connection(id).demo) {
         const age = clusterTime(clusters.snapshot(id)?.info ?? null, Date.now()) - end.endedAt
         recordOomKill(id, end.serviceId, Date.now() - age)

@@ -129,7 +129,7 @@ it('catches up after downtime, from Docker events and from the current state', a
   await waitUntilWatched()
   stop()
   feeds[0]?.close()
-  // Times are compared by the millisecond.
+  // Timestamps have millisecond resolution, so wait briefly to make them differ.
   const tick = () => new Promise((resolve) => setTimeout(resolve, 5))
   await tick()
   const missed = { ...updated, UpdatedAt: new Date().toISOString(), UpdateStatus: null }

@@ -32,7 +32,7 @@ export interface ContainerExit {
 
 /** Batches the events of a single change. Keep the delay short, because the next change overwrites PreviousSpec. */
 const EVENT_BATCH_MS = 100
-/** Delay before an exit is recorded, to allow time to detect whether a node restart caused it. */
+/** Delays recording a task exit, to leave time to detect whether a node restart caused it. */
 const EXIT_SETTLE_MS = 8_000
 const EXIT_CHECK_INTERVAL_MS = 2_000
 /** How often recording progress is saved. After a crash, the time since the last checkpoint counts as a gap. */
@@ -74,7 +74,7 @@ export function recordCluster({ store, feed, engine, log, containerEnd, notify }
     if (recorded.length > 0) notify(recorded)
   }
 
-  /** The event for a joining node has no name yet. */
+  /** Adds the hostname, which is missing from Docker's event for a joining node. */
   const withNodeName = (event: SwarmEvent): SwarmEvent => ({
     ...event,
     actorName: event.actorName || (feed.state.nodes.get(event.actorId)?.hostname ?? ''),
@@ -216,7 +216,7 @@ export function recordCluster({ store, feed, engine, log, containerEnd, notify }
     notify([])
   }
 
-  /** Events for the services and nodes most recently created or updated in this period (manager's clock). */
+  /** Builds events for services and nodes that were created or last updated in this period, by the manager's clock. */
   async function reconstructEvents(from: number, until: number): Promise<SwarmEvent[]> {
     const isInRange = (time: string): boolean => Date.parse(time) > from && Date.parse(time) < until
     const changed = [...feed.state.services.values()]
@@ -307,7 +307,10 @@ const shouldRecord = ({ type, action, attributes }: SwarmEvent): boolean =>
       !(attributes['updatestate.new'] === 'updating' && Object.keys(attributes).every(isStatus))
 const isStatus = (key: string): boolean => key === 'name' || key.startsWith('updatestate.')
 
-/** Converts to this computer's clock. Removal ids omit the time, because each manager reports a different time. */
+/**
+ * Converts the event time to this computer's clock. The id of a remove event omits the time, because each manager
+ * reports a different time for it.
+ */
 function toStoredEvent(event: SwarmEvent, clockSkewMs: number): SwarmEvent {
   const id = event.action === 'remove' ? `${event.type}-remove-${event.actorId}` : event.id
   return { ...event, id, at: new Date(Date.parse(event.at) - clockSkewMs).toISOString() }

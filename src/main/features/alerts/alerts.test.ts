@@ -326,7 +326,7 @@ it('sends one webhook message for an outage and one for its resolution, and keep
   clusters = [cluster('a', 'prod', { nodes: nodes(['w1']), services: short(2) })]
   alerts.evaluate(startTime)
   alerts.evaluate(startTime + MINUTE_MS)
-  // The rule for missing replicas normally waits five minutes, but these were lost with the node.
+  // The rule for missing replicas normally waits five minutes, but fires early because the replicas' node is down.
   alerts.evaluate(startTime + MINUTE_MS + GROUP_WAIT_MS)
   await poll(() => accepted).toHaveLength(1)
   expect(accepted[0]).toMatchObject({

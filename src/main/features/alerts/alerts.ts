@@ -233,7 +233,7 @@ export class Alerts {
     return this.#notifier.test(id)
   }
 
-  /** Resets the fire and resolve delays after a period without monitoring, for one cluster or (by default) for all. */
+  /** Restarts the delays before alerts fire or resolve, after a gap in monitoring. Defaults to all clusters. */
   #restartWaiting(clusterId?: string): void {
     for (const times of [this.#pendingSince, this.#clearedSince])
       for (const key of times.keys())
@@ -288,7 +288,7 @@ export class Alerts {
       // A failure that expired without being fixed must not be announced as resolved.
       const isExpired =
         rule?.when.kind === 'failed' && now - Date.parse(alert.since) >= FAILURE_ALERT_DURATION_MS - HOUR_MS
-      // Downtime is reported after it is over, so there is nothing to resolve.
+      // Swarmdeck reports its own downtime only afterward, so that alert needs no "resolved" notification.
       const isDowntime = rule?.when.kind === 'self' && rule.when.what === 'downtime'
       alertStore.resolve(alert.id, now, rule?.on === true && !isMuted(alert) && !isExpired && !isDowntime)
     }
@@ -298,7 +298,7 @@ export class Alerts {
       const rule = ruleOf(rules, key)
       return rule?.on && !isMuted(each.alert) ? [{ ...each, rule }] : []
     })
-    // A problem that came back is not reported as resolved until it has ended again, even if it is muted.
+    // Do not send "resolved" for a problem that is firing again, even if the new alert is muted.
     const ended = alertStore.listPendingResolved(cluster.id, now).filter(({ key }) => !open.has(key))
     return { cluster, firing: unmuted, resolved: ended }
   }
@@ -331,7 +331,7 @@ export class Alerts {
         link: null,
       },
     })
-    // Wait a minute, because the keychain may be slow to respond.
+    // Wait a minute before alerting on a missing webhook URL, because the keychain may be slow to provide it.
     const missingAddresses = this.rules()
       .channels.filter(({ usable }) => !usable && clusterId !== NO_CLUSTER)
       .map((channel) => toObservation(channel, missingAddressError(channel), 1))

@@ -8,7 +8,7 @@ const WEBHOOK_TIMEOUT_MS = 10_000
 const MAX_RESPONSE_LENGTH = 300
 const MAX_RETRY_AFTER_MS = 3_600_000
 
-/** `fetch` refuses a URL with credentials, and quotes it in the error. They are sent as Basic authentication instead. */
+/** Moves a URL's credentials to a Basic auth header, because `fetch` would reject the URL and leak it in the error. */
 export function splitCredentials(address: string): {
   url: string
   host: string

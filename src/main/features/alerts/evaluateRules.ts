@@ -136,8 +136,8 @@ const observeFindings = (
     }))
 
 /**
- * A failing manager is first unreachable and then down, and the reverse when it recovers. A node that left the
- * swarm also appears as down until its Docker reports that it left. Each sequence counts as one outage.
+ * Maps related findings to `nodeDown`, so that one outage raises one alert. A failing manager is first unreachable
+ * and then down, and the reverse when it recovers. A node that left the swarm also appears as down at first.
  */
 export const topicOf = (kind: Finding): Finding =>
   kind === 'managerUnreachable' || kind === 'nodeLeft' ? 'nodeDown' : kind
@@ -268,7 +268,7 @@ const highestUsage = memoize(
   },
 )
 
-/** Relative to the task's limit, or to its node's capacity if it has no limit. */
+/** Returns usage as a percentage of the task's limit, or of the node's capacity if the task has no limit. */
 export function getTaskUsagePercent(
   { cpuLimit }: Pick<Service, 'cpuLimit'>,
   task: TaskMetrics,

@@ -13,7 +13,7 @@ export interface Failure {
   readonly target: string
   readonly text: string
   readonly because: string | null
-  /** The stack whose newest commit is not deployed. The alert links to its plan. */
+  /** The stack whose newest commit is not deployed. The alert links to the stack's deploy plan. */
   readonly stack?: string
   /** Links the alert to the Backups page. */
   readonly isBackup?: boolean
@@ -28,7 +28,7 @@ export interface Failure {
 /** How long a failure alert fires if the operation is not retried. */
 export const FAILURE_ALERT_DURATION_MS = 24 * 3_600_000
 
-/** The audit log user for automation rules. Their failures are reported per rule instead. */
+/** The audit log user for automation rules. Failures by this user raise an alert for the rule, not the operation. */
 export const RULE_USER = 'a rule'
 
 const DEPLOY_ACTIONS = new Set([

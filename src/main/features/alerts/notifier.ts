@@ -1,5 +1,5 @@
 // Sends alerts to channels. Handles grouping, resolutions, reminders, quiet hours and retries. Each delivered
-// message is recorded, so a retry sends only the rest.
+// message is recorded, so a retry sends only the undelivered messages.
 import { setTimeout as pause } from 'node:timers/promises'
 import { AppError } from '../../../shared/errors.ts'
 import type { Alert, AlertChannel, AlertRule, QuietHours } from '../../../shared/model/alert.ts'

@@ -63,7 +63,7 @@ async function previewFromMetrics(
         return { times, percents }
       }
       const [recent, week] = await Promise.all([read('lately'), read('week')])
-      // The week has a coarser resolution that hides short peaks, so use the finer data for the most recent days.
+      // The weekly history is too coarse to show short peaks, so use finer data for the most recent days.
       const olderSampleCount = week.times.findLastIndex((at) => at < (recent.times[0] ?? 0)) + 1
       const lastDayIndex = recent.times.findIndex((at) => at > (recent.times.at(-1) ?? 0) - DAY_MS)
       const count = ({ times, percents }: Percents, from: number, to?: number): number =>
@@ -114,7 +114,7 @@ interface Percents {
   readonly percents: ReadonlyArray<number | null>
 }
 
-/** Replaces each step that has finer samples with their maximum. */
+/** Replaces each coarse sample with the maximum of the finer samples in its interval, if there are any. */
 function withPeaks(
   { times, percents }: Percents,
   finer: Percents,

@@ -1,5 +1,5 @@
-// Determines when a cluster became unhealthy. The alert store also covers the time before this process started.
-// It is queried once per problem, not for every summary.
+// Determines when a cluster became unhealthy. Uses stored alerts, because a problem may predate this process.
+// The alert store is queried once per problem, not for every cluster summary.
 import type { LiveSummary } from '../../core/state/health/clusterSummary.ts'
 import type { AlertStore } from './alertStore.ts'
 

@@ -113,7 +113,7 @@ secrets: { key: { file: key.txt } }
     await client.apps.saveLogin({ url: server.url, username: 'mia', token: 'git-token-4711' })
     await client.apps.saveLogin({ url: `http://${labNet}.1:9`, username: 'mia', token: 'not used' })
     await client.registries.logIn({ connectionId, server: registry, username: 'mia', password: 'pull-4711' })
-    // The host cannot read a folder on this computer, or an SSH repository that it has no key for.
+    // The always-on host cannot read a folder on this computer, or an SSH repository that it has no key for.
     const bySsh = `ops@${addressOfNode(3)}:wiki.git`
     for (const [stack, url] of Object.entries({ shop: server.url, blog: server.folder, wiki: bySsh })) {
       const { git, ...read } = await client.stacks.readGit({ url: server.url, ref: '', path: '' })
@@ -145,7 +145,7 @@ secrets: { key: { file: key.txt } }
     expect(await client.alwaysOn.plan()).toMatchObject([
       { rules: ['wiki'], stacks: [], gitLogins: [], registryLogins: [] },
     ])
-    // The host has this rule already.
+    // The always-on host already has this rule.
     const actions = [{ kind: 'stack.deployNewest', stack: 'shop' } as const]
     await client.automation.add({ connectionId, name: 'again', on: true, when: { kind: 'commit' }, actions })
     expect(await move(client, connectionId)).toHaveLength(1)

@@ -30,7 +30,7 @@ printf '%s\\n' "$key" >>"$file"
 `
 const SYNC_TIMEOUT_MS = 15_000
 
-/** Converts a backup location for use on the host, by resolving SSH aliases and dropping local keys. */
+/** Converts a backup location for the always-on host, by resolving SSH aliases and dropping local keys. */
 export async function toRemoteLocation(
   place: BackupLocation,
   secrets: EndpointSecrets,
@@ -41,7 +41,7 @@ export async function toRemoteLocation(
   return { ...place, endpoint: toRemoteEndpoint(place.endpoint, route, secrets) }
 }
 
-/** The host tests the destination before saving it. An SSH destination must already accept the host's key. */
+/** The always-on host tests the destination before saving it, so its SSH key must already be authorized there. */
 export async function addDestination(
   { destination: { name, place, encrypted }, remoteName }: DestinationMatch,
   remote: RemoteHost,
@@ -64,11 +64,11 @@ export async function addDestination(
   )
 }
 
-/** This computer's private keys are never copied, because the host has its own key. */
+/** This computer's private keys are never copied, because the always-on host has its own key. */
 export const usesKeyAuth = ({ kind }: SshAuth): boolean =>
   kind === 'auto' || kind === 'agent' || kind === 'key'
 
-/** Converts an endpoint for use on the host, by resolving SSH aliases and dropping local keys. */
+/** Converts an endpoint for the always-on host, by resolving SSH aliases and dropping local keys. */
 export function toRemoteEndpoint(
   endpoint: SshEndpoint,
   route: readonly RouteHop[],
@@ -114,7 +114,7 @@ async function trustIfKnownLocally(
   return true
 }
 
-/** If `attempt` fails on an unknown SSH host key that this computer trusts, trusts the key on the host and retries. */
+/** Runs `attempt`. If the always-on host rejects an SSH host key that this computer trusts, adds the key and retries. */
 export async function withHostKeyTrust<T>(
   attempt: () => Promise<T>,
   remote: RemoteHost,
@@ -129,7 +129,10 @@ export async function withHostKeyTrust<T>(
   }
 }
 
-/** Trusts the SSH host keys of the other nodes. The user confirms any remaining keys on the host's Nodes page. */
+/**
+ * Makes the always-on host trust the nodes' SSH host keys that this computer already trusts. The user confirms any
+ * other keys on the Nodes page.
+ */
 export async function trustNodes(
   connectionId: string,
   remote: RemoteHost,
@@ -138,7 +141,7 @@ export async function trustNodes(
 ): Promise<void> {
   const test = () => remote.client.nodes.testLink({ connectionId }, { signal })
   try {
-    // The host has only just connected, so it may not know the nodes yet.
+    // The always-on host has only just connected, so it may not know the nodes yet.
     const links = await waitUntil({
       read: test,
       isDone: ({ length }) => length > 0,
@@ -158,7 +161,7 @@ export async function trustNodes(
   }
 }
 
-/** Authorizes the host's public key on each hop of the route and on all nodes. Returns a message for each failure. */
+/** Authorizes the always-on host's SSH key on every SSH hop and node. Returns a message for each failure. */
 export async function authorizeHostKey(
   { id, endpoint }: Connection,
   route: readonly RouteHop[],
@@ -173,7 +176,7 @@ export async function authorizeHostKey(
   }
   const routeTargets = route.flatMap(({ hop, index }, at) => {
     if (!usesKeyAuth(hop.auth)) return []
-    // Hops from the SSH config resolve their own jump hosts.
+    // A hop that comes from the SSH config needs no jump list, because the config defines its jump hosts.
     const previousHops = route.slice(0, at).filter((each) => each.index <= endpoint.jump.length)
     const jump = index > endpoint.jump.length ? [] : previousHops.map((each) => each.hop)
     const hopSecrets = [index, ...previousHops.map((each) => each.index)].map(

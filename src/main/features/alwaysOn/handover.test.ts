@@ -61,7 +61,7 @@ async function setUp() {
     move: async (on = desktop) => waitForEnd(on.client, (await start(on)).id),
     /** Returns the state of the desktop app and of the host. */
     state: (on = desktop) => Promise.all([stateOf(on, connectionId), stateOf(host, remoteId)]),
-    /** Runs `act` once, at a request such as `alwaysOn.takeRule after 2`. */
+    /** Runs `act` once at `point`. For example, `alwaysOn.takeRule after 2` means after the second `takeRule` request. */
     at: (point: string, act: () => unknown) => {
       const counts = new Map<string, number>()
       link.intercept = (method, moment) => {
@@ -77,7 +77,7 @@ async function setUp() {
   }
 }
 
-/** Lets the next check of the host happen, and waits for the operations that it starts. */
+/** Advances time to the next check of the always-on host, and waits for the operations that the check starts. */
 async function recover({ client }: Instance): Promise<void> {
   await advance(35)
   for (const { id } of (await firstOf(client.actions.watch())).operations) await waitForEnd(client, id)
@@ -176,7 +176,7 @@ it('removes nothing that the host does not list afterward', async () => {
 })
 
 describe('an interruption', () => {
-  // Both kinds of interruption use the same recovery code, so most requests are tested with only one.
+  // A crash and a lost connection use the same recovery code, so most requests are tested with only one of them.
   it.each([
     ['a lost connection', 'connections.test before 1', NOT_MOVED],
     ['a lost connection', 'alerts.saveRule after 1', NOT_MOVED],
@@ -200,7 +200,7 @@ describe('an interruption', () => {
       current = await openInstance({ ...desktopDeps, homeDir })
       await current.client.connections.connect({ id: connectionId }).catch(() => {})
     }
-    // Clearing the list must not clear the journal.
+    // Clearing the list of operations must not delete their recovery state.
     const { operations } = await firstOf(current.client.actions.watch())
     expect(operations).toHaveLength(1)
     await current.client.actions.clear({ operationIds: operations.map(({ id }) => id) })

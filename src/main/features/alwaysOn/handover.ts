@@ -25,7 +25,7 @@ export interface RuleTransfer {
   followLabels(connectionId: string, on: boolean): void
 }
 
-/** The journal of operations. */
+/** Stores the recovery state of unfinished operations. */
 export interface Journal {
   setRecovery(id: string, state: object | null): void
   recoveries(): Array<{ id: string; connectionId: string; state: unknown; isForeign: boolean }>
@@ -34,19 +34,19 @@ export interface Journal {
 
 const handoverState = z.object({
   host: z.string(),
-  /** The id of the cluster's connection on the host. */
+  /** The id of the cluster's connection on the always-on host. */
   remoteId: z.string(),
   rules: z.array(
     z.object({
       id: z.string(),
       wasOn: z.boolean(),
-      /** The id of an identical rule that the host already has. That rule is used instead of a new copy. */
+      /** The id of an identical rule on the always-on host, which is reused instead of creating a copy. */
       twinId: z.string().optional(),
-      /** True if the host had an older rule with this id, so the id's presence does not prove a successful transfer. */
+      /** True if the always-on host already had a rule with this id. Finding the id there then does not prove a transfer. */
       replaces: z.boolean(),
     }),
   ),
-  /** The host's name for each backup destination. */
+  /** Maps each local backup destination name to its name on the always-on host. */
   destinations: z.record(z.string(), z.string()),
   followsLabels: z.boolean(),
   heartbeat: z.boolean(),
@@ -97,7 +97,7 @@ export class Handovers {
     this.#deps = deps
   }
 
-  /** Can be canceled through `remoteHost` until the journal is written. */
+  /** Starts a handover. Until the journal is written, aborting the requests of `remoteHost` cancels it. */
   async start(
     operationId: string,
     remoteHost: RemoteHost,
@@ -111,7 +111,7 @@ export class Handovers {
     const { rules: remote } = await readRules(remoteHost.client, options.remoteId)
     const local = ruleIds.flatMap((id) => rules.find(id) ?? [])
     const entries = local.map((rule) => {
-      // A disabled local rule must not overwrite an enabled rule on the host.
+      // A disabled local rule must not overwrite an enabled rule on the always-on host.
       const replaces = remote.some(({ id, on }) => id === rule.id && (rule.on || !on))
       const behaviorKey = getBehaviorKey({ ...rule, actions: renameDestinations(rule, options.destinations) })
       const duplicate = remote.find(
@@ -141,7 +141,7 @@ export class Handovers {
   }
 
   /**
-   * Call after each check of the host, while no move is running.
+   * Call after each check of the always-on host, while no move is running.
    * @param error why the host is unreachable, or null if it responded
    * @returns the clusters whose handover can be resumed now
    */
@@ -293,14 +293,14 @@ const getBehaviorKey = ({ when, actions }: AutomationRule): string =>
   stableStringify([
     when,
     actions.map((action) =>
-      // With `newest`, the image is only the tag that the service had when the rule was saved.
+      // Ignore `image` if `newest` is set, because it then only records the service's tag when the rule was saved.
       action.kind === 'service.image'
         ? { ...action, lastImage: '', except: [], ...(action.newest !== undefined && { image: '' }) }
         : action,
     ),
   ])
 
-/** Copies the rolled-back images to the host's identical rule, so that the host does not retry them. */
+/** Copies the list of rolled-back images to the identical rule on the always-on host, so they are not retried. */
 const withRejectedImages = (duplicate: AutomationRule['actions'], local: AutomationRule['actions']) =>
   duplicate.map((action, index) => {
     const source = local[index]

@@ -123,13 +123,13 @@ export class Heartbeats {
 
 const networkError = z.object({ cause: z.object({ code: z.string().regex(/^[A-Z_\d]+$/) }) })
 
-/** @returns why it failed, or null. Never quotes the response or the error's message, because both can contain the URL. */
+/** @returns the failure reason, or null on success. Omits response and error text, which may contain the secret URL. */
 async function ping(address: string, fetchUrl: typeof fetch, signal: AbortSignal): Promise<string | null> {
   const { url, host, headers } = splitCredentials(address)
   const timeout = new AbortController()
   const timer = setTimeout(() => timeout.abort(), TIMEOUT_MS)
   try {
-    // A redirect usually leads to a login page, which would look like success.
+    // Do not follow redirects: they usually lead to a login page, which would look like success.
     const response = await fetchUrl(url, {
       headers,
       redirect: 'manual',
@@ -146,7 +146,7 @@ async function ping(address: string, fetchUrl: typeof fetch, signal: AbortSignal
     return `${host} is unreachable${code === undefined ? '' : ` (${code})`}.`
   } finally {
     clearTimeout(timer)
-    // Releases the rest of the response.
+    // Abort the request to discard the unread response body.
     timeout.abort()
   }
 }

@@ -60,7 +60,7 @@ export class HostConnection {
   async use<T>(task: (remote: RemoteHost) => Promise<T>): Promise<T> {
     for (let isRetry = false; ; isRetry = true) {
       if (this.#isDisposed) throw shuttingDown()
-      // The host may have been changed or forgotten since the first attempt.
+      // The always-on host may have been changed or removed since the first attempt.
       const { endpoint } = this.require()
       const wasOpen = this.#connected !== null
       const secrets = this.#core.store.secrets.forEndpoint(owners.alwaysOn, endpoint)

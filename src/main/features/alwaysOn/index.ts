@@ -63,7 +63,7 @@ export function createAlwaysOnFeature(
   const resumedAt = new Map<string, number>()
 
   const openTransportTo = async (name: string) => {
-    // The UI works only with the API of its own version.
+    // The UI requires the always-on host to run the same Swarmdeck version.
     if (hostConnection.chosen()?.name === name)
       return hostConnection.use(async (remote) =>
         (await hostConnection.requireSameVersion(remote)).openTransport(),
@@ -109,7 +109,7 @@ export function createAlwaysOnFeature(
       }),
   }
 
-  /** Checks the host, and resumes one interrupted move if it responds. */
+  /** Checks the always-on host. If it responds, resumes one interrupted cluster move. */
   async function watchHost(now: number): Promise<void> {
     // Skip the check during a move, because a timeout would close the connection that the move is using.
     if (moves.isRunning || !(await hostWatch.checkIfDue(now)) || moves.isRunning || work.signal.aborted)

@@ -4,7 +4,7 @@ import type { BackupDestination, BackupLocation } from '../../../shared/model/ba
 
 export interface DestinationMatch {
   readonly destination: BackupDestination
-  /** `local`: only this computer can reach it. `missing`: it must be added to the host. */
+  /** `local` if only this computer can reach the destination, or `missing` if the always-on host does not have it. */
   readonly state: 'found' | 'missing' | 'local'
   /** The destination's name on the always-on host. */
   readonly remoteName: string

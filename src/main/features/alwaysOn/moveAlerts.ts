@@ -23,7 +23,7 @@ export interface AlertPlan {
     AlwaysOnMove,
     'channels' | 'localChannels' | 'alertRules' | 'keptAlertRules' | 'notifies' | 'heartbeat'
   >
-  /** The alert rules to save on the host. */
+  /** The alert rules to save on the always-on host. */
   readonly rules: readonly AlertRule[]
   readonly webhooks: ReadonlyArray<{ channel: AlertChannel; url: string; ruleIds: string[] }>
   /** Ids of the enabled alert rules that trigger one of the automation rules being moved. */
@@ -118,7 +118,7 @@ export async function planAlerts(
   }
 }
 
-/** @returns the ids of triggers that are not enabled on the host */
+/** @returns the ids of alert rules that trigger automation rules but are not enabled on the always-on host */
 export async function moveAlerts(
   { rules, webhooks, triggerIds }: AlertPlan,
   { client }: RemoteHost,

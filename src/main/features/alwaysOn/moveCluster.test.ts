@@ -40,7 +40,7 @@ describe('moving a cluster', () => {
   let local: Side
   let host: Side
   let core: Awaited<ReturnType<typeof openCore>>
-  /** The swarm that the host's connection test finds. */
+  /** The swarm id or error that the fake connection test returns on the always-on host. */
   let tested: string | AppError
 
   async function openSide(): Promise<Side> {

@@ -42,7 +42,7 @@ interface MovePlan {
   readonly stacks: PlannedStacks
   readonly followsLabels: boolean
   readonly destinations: readonly DestinationMatch[]
-  /** The host's connection to the same cluster. */
+  /** The always-on host's connection to the same cluster. */
   readonly remoteConnection: Connection | undefined
 }
 
@@ -79,7 +79,7 @@ export async function planMove(
     when.kind === 'self' && when.what === 'host' ? alertId : [],
   )
   const getStayReason = (rule: AutomationState): string | null => {
-    // Tokens are not copied, so the host would not know that the owner's token is invalid and would run the rule.
+    // Access tokens are not copied, so the always-on host would run the rule even though its owner's token is invalid.
     if (rule.problem?.code === 'tokenRevoked' || rule.problem?.code === 'tokenExpired')
       return 'The rule owner’s token is no longer valid. Edit the rule to become its owner, then retry the move.'
     if (rule.when.kind === 'alert' && hostAlerts.includes(rule.when.rule))

@@ -1,4 +1,5 @@
-// Copies the revisions and the Git and registry credentials that stacks, apps and image rules need on the host.
+// Copies stack revisions, Git credentials and registry credentials to the always-on host, for use by stacks, apps
+// and image update rules.
 import { appsOf } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { TransferredRevision } from '../../../shared/model/alwaysOn.ts'
@@ -24,11 +25,11 @@ export interface PlannedStacks {
   readonly swarmId: string
   /** The newest local revision of each stack. */
   readonly newest: ReadonlyMap<string, StoredRevision>
-  /** The repository that each stack follows. After a rollback, it can differ from that of the newest revision. */
+  /** The Git repository that each stack tracks. After a rollback, the newest revision may name a different repository. */
   readonly repositories: ReadonlyMap<string, string>
-  /** Stacks with newer revisions than the host has, mapped to the start time of the host's newest revision. */
+  /** Stacks that are outdated on the always-on host. Each value is the start time of the newest revision there. */
   readonly ahead: ReadonlyMap<string, string>
-  /** Servers whose credentials are stored locally but not on the host. */
+  /** Git servers whose credentials are stored locally but not on the always-on host. */
   readonly gitLogins: readonly string[]
   readonly registryLogins: readonly string[]
 }
@@ -100,7 +101,10 @@ export function findFollowProblem(stack: string, { newest, repositories }: Plann
     : null
 }
 
-/** Copies credentials first, because the host's rules may use a revision immediately. Returns errors by stack name. */
+/**
+ * Copies credentials before revisions, because rules on the always-on host may use a revision immediately.
+ * Returns errors by stack name.
+ */
 export async function moveStacks(
   { swarmId, ahead, gitLogins, registryLogins }: PlannedStacks,
   connectionId: string,

@@ -10,7 +10,7 @@ export class Relay {
 
   /**
    * Yields the connection id, then the host's frames until either side closes. The buffer is bounded, because the
-   * host sends only responses and stream items for which the UI has granted credit.
+   * host sends only responses and stream items that the UI has requested through flow control.
    */
   async *forward(open: () => Promise<RpcTransport>, signal: AbortSignal): AsyncGenerator<RelayMessage> {
     const transport = await open()

@@ -33,7 +33,7 @@ export const isInterruption = (error: unknown): boolean =>
 
 type Methods<Result> = Record<string, Record<string, (input: unknown, options: CallOptions) => Result>>
 
-/** The same host, with a timeout for each request. Errors: `rpc.disconnected` after the timeout, `cancelled` after `signal`. */
+/** Adds a timeout to each request. Errors: `rpc.disconnected` on timeout, `cancelled` if `signal` aborts. */
 export function withDeadline(remote: RemoteHost, timeoutMs: number, signal?: AbortSignal): RemoteHost {
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- names and kinds come from the client's own contract
   const methods = remote.client as unknown as Methods<Promise<unknown> & AsyncIterable<unknown>>

@@ -308,7 +308,7 @@ interface AddressOptions extends Route, Pick<AppResources, 'proxy' | 'network' |
 }
 
 /**
- * Routes the app's domains to it. An app without a domain gets a published port on every node instead.
+ * Adds Traefik routes for the app's domains. An app without a domain gets a published port on every node instead.
  * Custom Traefik labels are preserved.
  */
 export function withAddress(

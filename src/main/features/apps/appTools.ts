@@ -17,7 +17,7 @@ export interface AppTools extends ImageTools, StackActionTools {
     signal: AbortSignal,
   ): Promise<Pick<RepositoryCommit, 'commit' | 'subject'>>
   readonly repositories: Repositories
-  /** Caches a build context and returns the ID to pass to `context`. */
+  /** Caches a build context and returns an ID for retrieving it. */
   cacheContext(context: BuildContext): string
   /** Whether an operation on a service of this name is running in this process. */
   isChanging(name: string): boolean

@@ -78,7 +78,7 @@ interface Sample {
   readonly notFoundText?: string
   /** A key of `toolchains`. */
   readonly toolchain?: string
-  /** A second commit, with the text it serves and the output of a build step that must be cached. */
+  /** A second commit: its files, its expected page text, and the output of a build step that should be cached. */
   readonly next?: {
     readonly files: Sample['files']
     readonly expectedText: string
@@ -410,7 +410,7 @@ describe.skipIf(!hasLab || noBase('bare') !== null)('an app on the lab', () => {
   let lab: LabApp
   beforeAll(async () => {
     labScript('uplink', 'on')
-    // These images are large, and apps.lab.ts covers their delivery to other nodes.
+    // Use only one node, because these images are large. apps.lab.ts tests delivery to other nodes.
     for (const node of [2, 3]) dockerOn(node, 'swarm', 'leave')
     dockerOn(1, 'node', 'rm', '--force', 'node2', 'node3')
     lab = await labApp([1])

@@ -74,8 +74,8 @@ const LOCAL_VOLUME_KINDS = new Set(['local', 'bind', 'tmpfs'])
 const hostnameConstraint = (hostname: string): string => `node.hostname==${hostname}`
 
 /**
- * Replaces the service's volumes and keeps its other mounts. A user's node constraint takes precedence over
- * pinning to the data.
+ * Replaces the service's volumes and keeps its other mounts. Pins the service to the node that holds the data,
+ * unless the user has set a node constraint.
  * @param previousHostname hostname of the node that the service was pinned to before
  */
 export function withVolumes(

@@ -80,7 +80,7 @@ describe.skipIf(!hasLab)('an app, on the lab', () => {
       interval: 2000,
     })
     const { connectionId, context } = lab
-    // A task serves its page before it is healthy, so the deploy finishes later.
+    // Wait for the deploy to finish, because a task already serves its page before Docker reports it as healthy.
     const builds = await vi.waitFor(
       async () => {
         const all = await lab.app.handlers.apps.builds({ connectionId, app: 'shop' }, context)

@@ -10,7 +10,7 @@ import { portKey } from '../../core/proxy/proxy.ts'
 
 export const canaryName = (app: string): string => `${app}-next`
 
-/** Canary label that lists the app's mount paths that were left out of the canary, one per line. */
+/** A label on the canary service. It lists the mount paths that the app has and the canary omits, one per line. */
 const UNMOUNTED_LABEL = 'swarmdeck.app.unmounted'
 
 const missingMounts = (live: RawSpec, next: RawSpec): RawMount[] =>

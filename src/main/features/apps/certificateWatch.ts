@@ -28,7 +28,7 @@ export const certificateRetryLabel = (
 })
 
 export interface CertificateWatchDeps {
-  /** Requests the domain, which also shows whether it points to this swarm. */
+  /** Sends an HTTP request to the domain. The result also shows whether the domain points to this swarm. */
   readonly probe: (connectionId: string, app: App, domain: string) => Promise<SiteCheck>
   readonly run: (connectionId: string, action: Action) => Promise<unknown>
 }
@@ -37,7 +37,7 @@ export class CertificateWatch {
   readonly #deps: CertificateWatchDeps
   /** Domains that have a certificate and are not checked again. */
   readonly #issued = new Set<string>()
-  /** Domains that had no certificate on one check. Traefik's certificate request may still be in progress. */
+  /** Domains that had no certificate when first checked. Traefik may still be requesting the certificate. */
   readonly #pending = new Set<string>()
 
   constructor(deps: CertificateWatchDeps) {

@@ -52,7 +52,7 @@ export function chooseBuilder(
   return { node: fallbackNode, reason: '' }
 }
 
-/** Free cores times free bytes, because a build needs both. Returns 0 if unknown. */
+/** Multiplies free CPU cores by free memory, because a build needs both. Returns 0 if unknown. */
 function freeCapacityOf({ id }: SwarmNode, metrics: readonly NodeMetrics[]): number {
   const found = metrics.find(({ nodeId }) => nodeId === id)
   if (found === undefined) return 0

@@ -273,7 +273,7 @@ function claimCommit(
         details: { claimed: true },
       })
     const claimed = { ...spec, Labels: { ...labels, ...claimLabel(wanted) } }
-    // Automatic deploys clear the skipped commit, so it can be deployed if the branch is later reset to it.
+    // An automatic deploy clears `skipped`, so that the skipped commit can deploy if the branch is later reset to it.
     return withSkipped(claimed, manual?.skipped)
   }
   return changeService(engine, service, { apply }, signal)

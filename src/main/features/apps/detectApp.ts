@@ -77,7 +77,7 @@ export async function detectApp(folder: AppFolder, overrides: AppOverrides = {})
   for (const [type, detect] of detectors) {
     if (type === 'static' && errors.length > 0) break
     if (overrides.type !== undefined && type !== overrides.type) continue
-    // Procfiles for other languages use commands that exist only on Heroku.
+    // Use the Procfile only for these languages. For other languages, its commands exist only on Heroku.
     const usesProcfile = type === 'nodejs' || type === 'python' || type === 'ruby'
     const found = await detect(folder, {
       ...overrides,

@@ -47,7 +47,7 @@ const isDefaultCertificate = ({ subject }: Pick<Certificate, 'subject'>): boolea
 export const isGatewayError = (code: number): boolean => code === 502 || code === 504
 
 const DAY_MS = 24 * 60 * 60_000
-/** Traefik's default for 90-day certificates. */
+/** By default, Traefik renews a 90-day certificate this long before it expires. */
 const RENEW_BEFORE_EXPIRY_MS = 30 * DAY_MS
 
 export function diagnoseSite(
@@ -121,7 +121,7 @@ export function diagnoseSite(
   }
 
   const { code, certificate: servedCertificate, isPlain404 } = probe
-  // A router or load balancer has its own IP address, so use the certificate to check that this is our swarm.
+  // The domain may point to a router or load balancer, so compare certificates to see if it reaches this swarm.
   const isOtherServer =
     isOtherAddress &&
     (diagnostics.matchesOurCertificate === false ||

@@ -33,7 +33,7 @@ const PULL_TIMEOUT_MS = 30 * 60_000
 const PORT_RETRY_INTERVAL_MS = 2000
 
 export interface DistributeOptions {
-  /** `NAME:TAG` on the builder. */
+  /** The image's `NAME:TAG` on the build node. */
   readonly image: string
   readonly builder: SwarmNode
   /** The target nodes, excluding the builder. */
@@ -182,7 +182,7 @@ const setImageLabel = async (
   )
 
 function summarizeError(error: unknown): string {
-  // A dropped SSH connection throws plain errors.
+  // A dropped SSH connection throws a plain Error instead of an AppError.
   if (!(error instanceof AppError))
     return /not connected|socket|connection/i.test(String(error)) ? 'it cannot be reached' : String(error)
   if (/no space left on device/i.test(error.message)) return 'its disk is full'

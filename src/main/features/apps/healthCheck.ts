@@ -26,7 +26,7 @@ export function getHealthTiming(nodes: Iterable<Pick<SwarmNode, 'engineVersion'>
 }
 
 const TCP_TABLE_PATH = '/proc/net/tcp'
-/** State 0A is LISTEN. Loopback addresses are ignored: 127.x.x.x ends in 7F, and ::1 ends in 01000000. */
+/** In /proc/net/tcp, state 0A is LISTEN. Ignores loopback addresses, which end in 7F (IPv4) or 01000000 (IPv6). */
 const portCheckScript = (port: number): string =>
   `for f in ${TCP_TABLE_PATH} ${TCP_TABLE_PATH}6; do [ -r $f ] && while read -r n at from state rest; do ` +
   `case "$at $state" in *7F:* | *0001000000:*) ;; *:${port.toString(16).toUpperCase().padStart(4, '0')}" 0A") exit 0 ;; esac; ` +

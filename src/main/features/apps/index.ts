@@ -66,7 +66,7 @@ interface AppsFeatureDeps {
 
 const BACKGROUND_TIMEOUT_MS = 60_000
 
-/** Snapshots are immutable, so their labels are parsed once. */
+/** Caches the result of `countUnattended` for each immutable snapshot of the services. */
 const unattendedCounts = new WeakMap<ReadonlyMap<string, Service>, number>()
 
 const isUnattended = ({ labels }: Service): boolean =>

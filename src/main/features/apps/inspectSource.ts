@@ -73,7 +73,7 @@ export function folderOf(context: BuildContext): AppFolder {
     : { ...subfolderOf(whole, appPath), workspace: { ...whole, place: appPath } }
 }
 
-/** Includes the rest of the workspace only if the Dockerfile refers to the app's path within it. */
+/** In a monorepo, includes the other packages only if the Dockerfile refers to the app by its path in the monorepo. */
 export async function prepareBuildContext(context: BuildContext, dockerfile: string): Promise<BuildContext> {
   const { appPath } = context
   const file = { path: 'Dockerfile', text: dockerfile, encoding: 'utf8' } as const

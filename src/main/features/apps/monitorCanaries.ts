@@ -1,6 +1,6 @@
-// Monitors canaries: increases their traffic in steps, sends it back to the live version if they fail, and
-// promotes them after 30 minutes at 100%. Also restores traffic if a canary was removed manually. Runs only in
-// the process that holds the lease.
+// Monitors canaries. Increases a canary's traffic in steps and promotes it after 30 minutes at 100%. If a canary
+// fails or is removed manually, routes all traffic back to the live version. Runs only in the process that holds
+// the background lease.
 import type { Action } from '../../../shared/actions/index.ts'
 import { nextShare, SHARE_STEP_MS, weightKey } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -14,7 +14,7 @@ import type { WatchedApp } from './watchCommits.ts'
 const POLL_INTERVAL_MS = 15_000
 /** The old version keeps running this long, so that traffic can be switched back instantly. */
 const PROMOTE_AFTER_MS = 30 * 60_000
-/** Actions can take minutes, so the same one is not started again within this time. */
+/** Actions can take minutes, so the same action is not started again within this time. */
 const RETRY_DELAY_MS = 15 * 60_000
 /** A canary is never rolled back for logging this many error lines or fewer. */
 const TOLERATED_ERRORS_PER_MINUTE = 10
@@ -95,7 +95,7 @@ export function getDueAction(
 ): Action | null {
   const { name, next } = app
   if (readOnly) return null
-  // The canary is gone. An empty settings change removes the leftover zero weight.
+  // The canary is gone. If the app still has a Traefik weight of 0, an empty settings change removes that weight.
   if (next === null)
     return service.labels[weightKey(name)] === '0' ? { kind: 'app.settings', app: name } : null
   const why = next.percent === 0 ? null : getRollbackReason(next, canary, errors)

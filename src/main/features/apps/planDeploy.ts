@@ -1,4 +1,4 @@
-// Resolves everything a deploy needs before the build starts. The preview and the deploy share this plan.
+// Resolves everything a deploy needs before the build starts. `previewDeploy` uses the same plan.
 import { readAppAddress } from '../../../shared/apps/appAddress.ts'
 import { readPreviewMark } from '../../../shared/apps/appPreviews.ts'
 import { readAppRecord, type AppRecord } from '../../../shared/apps/appRecord.ts'
@@ -36,7 +36,7 @@ export interface DeployPlan {
   /** Null for a new app. */
   readonly currentRecord: AppRecord | null
   readonly builder: Builder
-  /** The other nodes that can run the builder's image. */
+  /** The nodes, other than the build node, that can run the built image. */
   readonly otherNodes: readonly SwarmNode[]
   /** If empty, the image is copied to the nodes over SSH instead of pushed. */
   readonly registry: string
@@ -49,7 +49,7 @@ export interface DeployPlan {
   readonly storedSecrets: Readonly<Record<string, string>>
 }
 
-/** Adds the built stage to the error, because a multi-stage Dockerfile may have produced the wrong image. */
+/** Adds the name of the build stage to the error, because the wrong stage of the Dockerfile may have been built. */
 export function withStageHint(
   error: AppError,
   { action, target }: Pick<DeployPlan, 'action' | 'target'>,
@@ -90,8 +90,8 @@ function assertPortAvailable(
 }
 
 /**
- * Throws `engine.conflict` if a service that is not an app has the name, and any error from `chooseBuilder`
- * or `resolveAppResources`.
+ * Throws `engine.conflict` if the name is taken by a service that is not an app. Also throws any error from
+ * `chooseBuilder` or `resolveAppResources`.
  */
 export async function planDeploy(
   engine: Engine,

@@ -10,7 +10,7 @@ import { planSettingsChange, type ChangeApp } from './changeApp.ts'
 
 export type AppAction = ActionOf<'app.deploy' | 'app.switch' | 'app.beside' | 'app.settle' | 'app.settings'>
 
-/** A canary counts as the app itself: it mounts the same volumes and receives its requests. */
+/** Treats a canary like the app's main service, because both mount the same volumes and serve the app's requests. */
 export async function predictAppSpec(
   action: AppAction,
   spec: RawSpec,

@@ -27,7 +27,7 @@ export type ProbeResult =
       readonly kind: 'answer'
       readonly address: string
       readonly code: number
-      /** The plain "404 page not found" that Traefik returns without a route. Other Go programs return it too. */
+      /** True for Traefik's "404 page not found" response to an unknown route. Other Go servers send the same text. */
       readonly isPlain404: boolean
       /** Null over HTTP. */
       readonly certificate: Certificate | null

@@ -1,4 +1,4 @@
-// Sets up Traefik as the first deploy step, and predicts its configuration so that the app can be planned.
+// Sets up Traefik as the first deploy step. Also predicts its configuration, which is needed to plan the deploy.
 import type { ProxySettings } from '../../../shared/model/proxy.ts'
 import { proxyArgs, proxyImage, proxyNetwork } from '../../../shared/apps/proxyService.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'

@@ -107,7 +107,7 @@ async function removeImages(engine: Engine, kept: RetainedVersions, signal: Abor
     if (references.some((name) => keptDigests.has(name.split('@')[1] ?? '') || kept.images.has(name)))
       continue
     for (const name of references) {
-      // Force is needed because stopped containers still reference the image. Docker keeps it if one is running.
+      // Force removal, because stopped containers still reference the image. Docker keeps images of running containers.
       const removal = {
         method: 'DELETE',
         path: `/images/${name}`,

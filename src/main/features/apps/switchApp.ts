@@ -15,7 +15,7 @@ import { localImageName } from './distributeImage.ts'
 import { describeSkippedCommit, findCommitToSkip, withSkipped } from './skippedCommit.ts'
 import type { AppTools } from './appTools.ts'
 
-/** Short, to keep rollbacks fast. If the check times out, the node is assumed to have the image. */
+/** This timeout is short to keep rollbacks fast. A node that times out is assumed to have the image. */
 const IMAGE_CHECK_TIMEOUT_MS = 4000
 
 /** Throws `input.invalid` for an unknown version, or `image.unresolved` if no node has its image. */

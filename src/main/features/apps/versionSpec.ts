@@ -38,7 +38,7 @@ export function buildAppRecord(
     blueGreen: action.blueGreen ?? previousRecord?.blueGreen ?? false,
     buildOn: action.buildOn ?? previousRecord?.buildOn ?? '',
     builtOn: builder.node.id,
-    // The built-in registry is not recorded, so that deploys keep working if it is removed.
+    // Do not save the built-in registry in the app's record, so that deploys keep working if the registry is removed.
     registry: registry === swarmRegistry ? '' : registry,
     healthCheck: action.healthCheck ?? previousRecord?.healthCheck,
     buildSecrets:

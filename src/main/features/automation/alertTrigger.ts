@@ -13,7 +13,7 @@ export function skipPastAlerts({ newestAlertId }: AutomationDeps, rule: Automati
 
 /**
  * Starts one run for all alerts that were raised since the last check.
- * @returns what the rule is waiting for
+ * @returns the problem that keeps the rule from starting, or null
  */
 export function checkAlerts(
   deps: AutomationDeps,

@@ -250,7 +250,7 @@ describe.skipIf(!hasLab)('rules that react to changes', () => {
       remindHours: 0,
     }
     const when = { kind: 'figure', ...disk } as const
-    // Disabled at first, because a rule ignores alerts that were raised before it was added.
+    // Save the alert rule as disabled at first, because an automation rule ignores alerts that predate it.
     await app.handlers.alerts.saveRule({ ...rule, when, on: false }, context)
     const runs = await add('Free space', { kind: 'alert', rule: rule.id }, [
       { kind: 'image.prune', nodes: ['*'] },
@@ -269,7 +269,7 @@ describe.skipIf(!hasLab)('rules that react to changes', () => {
     const runs = await add('Busy', load, [{ kind: 'service.scale', service: 'busy', replicas: 1 }])
     const replicas = (): string =>
       dockerOn(1, 'service', 'inspect', '--format', '{{.Spec.Mode.Replicated.Replicas}}', 'busy')
-    // With a subscriber, metrics are sampled every few seconds.
+    // Subscribe to the metrics, so that they are sampled every few seconds.
     const controller = new AbortController()
     const signal = AbortSignal.any([controller.signal, lab.context.signal])
     const watchMetrics = async (): Promise<void> => {

@@ -256,7 +256,7 @@ it('an alert-triggered rule runs when the alert fires, on the affected nodes', a
   await eventually(() => expect(outcomes()).toEqual(['done']))
   automation.check(new Date())
   expect(started.at(-1)).toEqual({ ...freeSpace, nodes: ['n4'] })
-  // The alert is also handled if the process is killed first, or if the clock was set back.
+  // An alert is still handled if Swarmdeck restarts before handling it, or if the clock was set back.
   full('n5', Date.now() - 3_600_000)
   automation.check(new Date())
   const next = startProcess()

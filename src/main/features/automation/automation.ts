@@ -97,10 +97,10 @@ export class Automation {
       }
   }
 
-  /** @throws AppError `engine.notFound`; `engine.conflict` while the rule runs; `input.invalid` for a load rule */
+  /** @throws AppError `engine.notFound`; `engine.conflict` if the rule is running; `input.invalid` if it autoscales */
   runNow(id: string): AutomationRun {
     const { rule, nextAt } = this.rules.get(id)
-    // The replica count in a load rule's action is only a placeholder.
+    // The replica count in an autoscaling rule's action is only a placeholder.
     if (rule.when.kind === 'load')
       throw new AppError('input.invalid', `${rule.name} runs only when the load changes.`, {
         hint: 'Scale the service manually to change it now.',
@@ -142,7 +142,7 @@ export class Automation {
     setFollowLabels(this.#deps, connectionId, on)
   }
 
-  /** Names or ids of the services that an enabled load rule scales. */
+  /** Names or ids of the services that an enabled autoscaling rule scales. */
   scaledByLoad(connectionId: string): ReadonlySet<string> {
     const rules = this.#deps.ruleStore.rules(connectionId)
     return new Set(rules.flatMap(({ rule }) => (rule.on ? (scaledService(rule) ?? []) : [])))

@@ -1,4 +1,4 @@
-// Deploys new commits of stacks that follow their branch.
+// Deploys new commits for stacks that track a Git branch.
 import type { AutomationRule, AutomationRun } from '../../../shared/model/automation.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import type { FollowedBranch } from '../apps/index.ts'
@@ -74,7 +74,7 @@ function isRetryDue(
   return again === true && Date.now() - Date.parse(endedAt ?? '') >= RETRY_DELAY_MS
 }
 
-/** Describes how a failed deploy was resolved, given that no commit is pending. Null if it is unresolved. */
+/** Describes how a failed deploy was resolved, or returns null if it was not. Call only if no commit is pending. */
 function describeRecovery(
   last: AutomationRun | null,
   { head, deployedAt, rolledBackAt }: StackBranchStatus,

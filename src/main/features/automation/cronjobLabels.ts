@@ -1,4 +1,4 @@
-// Turns the `swarm.cronjob.*` labels of services into proposals for rules.
+// Suggests automation rules based on the `swarm.cronjob.*` labels of services.
 import { AppError } from '../../../shared/errors.ts'
 import type { AutomationRule } from '../../../shared/model/automation.ts'
 import {

@@ -9,7 +9,7 @@ import type { RunningWork } from '../../core/jobs/runningWork.ts'
 
 interface Sample {
   readonly name: string
-  /** Without a schedule, the rule waits for the disk alert. */
+  /** If omitted, the disk alert triggers the rule. */
   readonly schedule?: string
   readonly action: ActionInput
   readonly on?: boolean

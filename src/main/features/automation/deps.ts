@@ -35,13 +35,13 @@ export interface AutomationDeps {
   /** Undefined if the cluster is not connected or has no such service. */
   readonly imageOf?: (connectionId: string, service: string) => string | undefined
   readonly newestAlertId: () => number
-  /** How a stack's branch differs from the stack. Null if there is nothing to compare at the moment. */
+  /** Compares a deployed stack with its Git branch. Null if there is currently nothing to compare. */
   readonly commits: (
     connectionId: string,
     stack: string,
     signal: AbortSignal,
   ) => Promise<StackBranchStatus | null>
-  /** Registers a run as running work, so that shutdown waits until its outcome is recorded. */
+  /** Tracks a run, so that shutdown waits until its outcome is recorded. */
   readonly track: <T>(rule: AutomationRule, run: () => Promise<T>) => Promise<T>
   readonly tokens: () => readonly TokenState[]
   /** Writes a change of a rule to the audit log. */

@@ -118,8 +118,8 @@ export function automationHandlers(
 }
 
 /**
- * Changing what a rule does, enabling it or running it needs the same access as creating it. The contract cannot check that, because the
- * request contains only the rule's id.
+ * Checks that the caller could create this rule, which is required to edit, enable or run it. The generic API access
+ * check cannot do this, because the request contains only the rule's id.
  */
 async function authorize(
   rule: AutomationRule,
@@ -151,7 +151,7 @@ async function rejectMissingServices(
   for (const [index, service] of actions.map(serviceOf).entries()) {
     if (service === undefined || known.has(service) || findService(state, service) !== undefined) continue
     try {
-      // The cluster state may not have a service that was just created.
+      // Query Docker directly, because a newly created service may not be in the cached cluster state yet.
       await inspectService(await clusters.engine(connectionId, deadline), service, deadline)
     } catch (error) {
       signal.throwIfAborted()

@@ -179,7 +179,7 @@ function describeFailure({ rule, because, hasRun, isExpiring }: RuleFailure): Fa
     const { stack } = action
     const deploy = { ...common, what: 'deploy', target: stack } as const
     if (hasRun) return { ...deploy, text: `The newest commit of ${stack} is not deployed`, stack }
-    // Earlier releases stored an unreachable repository without a code.
+    // Also match `unknown`, because earlier releases stored repository errors without an error code.
     if (problem?.code === 'repository' || problem?.code === 'unknown')
       return { ...deploy, text: `Cannot check ${stack} for new commits` }
   }

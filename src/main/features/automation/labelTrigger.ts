@@ -1,14 +1,14 @@
-// Creates, updates and removes the load rules that autoscaler labels on services request.
+// Keeps autoscaling rules in sync with the autoscaler labels on services.
 import { randomUUID } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import type { AutomationRule } from '../../../shared/model/automation.ts'
 import type { AutomationDeps, AutoscaledService } from './deps.ts'
 
-/** The name or id of the service that a load rule scales. */
+/** The name or id of the service that an autoscaling rule scales. */
 export const scaledService = ({ when, actions: [action] }: AutomationRule): string | null =>
   when.kind === 'load' && action?.kind === 'service.scale' ? action.service : null
 
-/** A load rule that a user created takes precedence over the service's labels. */
+/** An autoscaling rule that a user created takes precedence over the service's labels. */
 export function syncLabelRules(
   { ruleStore: store, listAutoscaled }: AutomationDeps,
   connectionId: string,

@@ -5,7 +5,7 @@ import type { AutomationDeps, Problem } from './deps.ts'
 import { Autoscaler } from './autoscaler.ts'
 import type { Runner } from './ruleRunner.ts'
 
-/** How long metrics may be missing before it is reported. Short gaps are normal after starts and scaling. */
+/** How long metrics may be missing before a problem is reported. Short gaps are normal after startup or scaling. */
 const GRACE_PERIOD_MS = 3 * 60_000
 
 interface ScalingState {
@@ -29,7 +29,7 @@ export class LoadTrigger {
 
   /**
    * Scales the service at most once per measurement.
-   * @returns the rule's problem
+   * @returns the problem that prevents scaling, or null
    */
   check(rule: AutomationRule, when: ByLoad, now: Date): Problem | null {
     const { ruleStore: store, loadOf } = this.#deps

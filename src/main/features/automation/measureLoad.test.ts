@@ -10,7 +10,7 @@ interface Options {
   readonly isSynced?: boolean
   readonly isPartial?: boolean
   readonly ageMinutes?: number
-  /** For each task, in percent of one core. */
+  /** The CPU usage of each task, as a percentage of one core. */
   readonly cpu?: ReadonlyArray<number | null>
 }
 

@@ -14,7 +14,7 @@ interface Sources {
   readonly metrics: { latest(connectionId: string): Pick<MetricsSnapshot, 'at' | 'tasksOf'> | null }
 }
 
-/** Null if the service is scaled to 0, which a load rule leaves alone. */
+/** Returns null if the service is scaled to 0, because autoscaling ignores such services. */
 export function measureLoad(
   { clusters, metrics }: Sources,
   connectionId: string,

@@ -58,7 +58,7 @@ function parseCron(input: string): ParsedSchedule {
     throw invalidSchedule('Use ? only for a day. With six fields, the first field is the seconds.')
   const maxima = [59, 23, 31, 12, 6]
   const standard = fields.map((field, index) =>
-    // The cron library reads `0 3 1 * ?` as daily, and refuses `5/15`.
+    // Rewrite `?` and steps such as `5/15`: the cron library misreads `0 3 1 * ?` as daily and rejects `5/15`.
     field === '?' ? '*' : field.replace(/(?<=^|,)(\d+)\//g, `$1-${maxima[index]}/`),
   )
   return { cron: [...(Number(seconds) === 0 ? [] : [seconds]), ...standard].join(' '), words: input }
@@ -158,7 +158,7 @@ interface Days {
 }
 
 const TRAILING_TIMES = new RegExp(`^(?<days>.*?)(?:^|,? )(?:at )?(?<times>${TIMES})$`)
-/** A bare number at the start is more likely a count than an hour. */
+/** Matches times followed by days. Excludes a bare leading number, which is more likely a count than an hour. */
 const LEADING_TIMES = new RegExp(String.raw`^(?:at |(?!\d+ (?![ap]m)))(?<times>${TIMES}),? (?<days>.+)$`)
 
 /** Parses text such as `daily at 3`, `Mon-Fri 9:00`, `3am on sundays`, `every 2 days` or `monthly on the 15th`. */

@@ -1,4 +1,4 @@
-// Simulates a load rule against the recorded metrics of its service.
+// Simulates an autoscaling rule against the recorded metrics of its service.
 import type { ByLoad, LoadPreview } from '../../../shared/model/automation.ts'
 import type { Charts } from '../metrics/index.ts'
 import { simulateScaling } from './autoscaler.ts'

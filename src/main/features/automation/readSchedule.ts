@@ -35,8 +35,8 @@ export function readSchedule(text: string, timeZone: string, now = new Date()): 
 }
 
 /**
- * The first time after `after`, or null if there is none.
- * @throws as readSchedule
+ * Returns the first scheduled time after `after`, or null if there is none.
+ * @throws the same errors as `readSchedule`
  */
 export function getNextTime({ interval, ...timing }: Timing, after: Date): Date | null {
   if (interval === undefined) return nextCronTime(timing, after)
@@ -99,7 +99,7 @@ function nextCronTime(timing: Timing, after: Date): Date | null {
   }
 }
 
-/** The first time of the cron expression on or after a local date. */
+/** Returns the first time that matches the cron expression on or after a local date. */
 function firstTimeFrom(timing: Timing, date: string): Date {
   const utcMidnight = new Date(date)
   if (Number.isNaN(utcMidnight.getTime()) || !utcMidnight.toISOString().startsWith(date) || date < '2000')

@@ -95,7 +95,7 @@ export class Runner {
     this.#deps.ruleStore.setProblem(id, problem === null ? null : { ...problem, since })
   }
 
-  /** Why a run that is due cannot start yet. */
+  /** Returns the reason that a due run cannot start yet, or null if it can start. */
   blocker(rule: AutomationRule): Problem | null {
     if (!this.#deps.isConnected(rule.connectionId)) return CLUSTER_UNREACHABLE
     if (rule.overlap === 'wait' && this.isBusy(rule))
@@ -105,7 +105,7 @@ export class Runner {
 
   /**
    * If the rule has waited too long, records a failed run, which ends the wait.
-   * @returns the problem that remains
+   * @returns `blocker` if the rule is still waiting, otherwise null
    */
   waitOrGiveUp(
     rule: AutomationRule,
@@ -177,7 +177,7 @@ export class Runner {
       store.finishRun({ id: runId, ruleId: id }, result)
       if (when.kind === 'schedule' && when.once && result.outcome === 'done') store.remove(id)
     } catch (error) {
-      // After the shutdown deadline the database is closed, and the next start records the run.
+      // Do not retry during shutdown: the database may be closed. The next start marks the run as interrupted.
       if (this.#closing.signal.aborted) return
       log('error', 'A run could not be recorded', { error: String(error) })
       // The disk may be full. Until the result is saved, the rule counts as running and cannot run again.

@@ -5,7 +5,7 @@ import type { RuleTransfer } from '../alwaysOn/index.ts'
 import { withStoreErrors, writeDurably } from '../../core/store/database.ts'
 import { createRuleStore, MAX_RUNS_PER_RULE } from './ruleStore.ts'
 
-/** Only this many recent runs are transferred with their output, so that a rule fits in one request. */
+/** Only this many recent runs keep their output in a transfer, so that the rule fits in one request. */
 const RUNS_WITH_OUTPUT = 5
 
 export function ruleTransfer(database: DatabaseSync): RuleTransfer {

@@ -9,8 +9,8 @@ import type { Operations } from '../operations/index.ts'
 const STOP_TIMEOUT_MS = 10 * 60_000
 
 /**
- * The limit is on time without progress, so a large backup can take as long as it needs. Service, stack and node actions
- * have their own deadlines, which allow a job or a command to run silently for a day.
+ * How long an action may go without progress. Total time is unlimited, so that large backups can finish. Service, stack
+ * and node actions have their own deadlines, which allow a job or command to run without output for a day.
  */
 const idleLimitHours = ({ kind }: Action): number => (/^(?:service|stack|node)\./.test(kind) ? 25 : 1)
 

@@ -15,7 +15,7 @@ const LATE: RunReason = { trigger: 'catchUp', why: 'schedule, late' }
 
 /**
  * Starts the rule if it is due.
- * @returns what it is waiting for
+ * @returns the problem that keeps the rule from starting, or null
  */
 export function checkSchedule(
   { ruleStore }: AutomationDeps,

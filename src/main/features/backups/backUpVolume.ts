@@ -29,7 +29,7 @@ export interface BackupContext {
   readonly action: BackupAction
   readonly tools: BackupTools
   readonly steps: StepTools
-  /** Called with the IDs of a node's possibly paused containers whenever that list changes. */
+  /** Reports the IDs of the containers that may be paused on a node. Called whenever that list changes. */
   readonly onPaused: (volume: string, on: NodeVolume, ids: readonly string[]) => void
   readonly compressorOf: (host: Host, signal: AbortSignal) => Promise<NodeCompressor | null>
 }
@@ -206,7 +206,7 @@ async function readOnNode(
       signal,
     )
   } finally {
-    // After a cancel or a write error, the pipeline does not wait for its source, which still has to unpause the containers.
+    // Wait for the source stream to unpause the containers. The pipeline does not wait after a cancel or write error.
     await files.return(undefined)
   }
 }

@@ -59,7 +59,7 @@ export interface BackupPlan {
   /** The names of data and mounts that a label excludes. */
   readonly excluded: readonly string[]
   readonly unsupported: readonly UnsupportedMount[]
-  /** The host names of nodes that are down and on which no service has data. */
+  /** Hostnames of down nodes that were skipped because they hold no service data. */
   readonly skippedNodes: readonly string[]
 }
 
@@ -278,8 +278,8 @@ function markAbandoned(
 }
 
 /**
- * Decides whether each unreadable node fails the backup or is skipped. The backup fails if a service may have
- * data there. A full backup skips only nodes that are down, because others may run standalone containers.
+ * Decides whether each unreadable node fails the backup or is skipped. The backup fails if a service may have data
+ * there. A full backup also fails if the node is up, because the node may run standalone containers.
  */
 function checkUnreadNodes(
   services: readonly Service[],
@@ -314,7 +314,7 @@ function mayHoldData(nodeId: string, services: readonly Service[], { state, volu
     // Swarm moved a task off this node, but its data is still here.
     if (withoutData.some(({ node }) => node === nodeId)) return true
     if (running > 0 && running >= desired) return false
-    // Swarm forgets the tasks of a service that is scaled to 0.
+    // A service scaled to 0 has no tasks, so assume that a volume found on no other node may be on this node.
     return nodeTasks.length > 0 || local.some((name) => (nodesByVolume.get(name) ?? []).length === 0)
   })
 }
@@ -324,7 +324,7 @@ const findUnmountedShares = (services: readonly Service[], { state, volumes }: C
   volumes.flatMap((volume) => {
     if (volume.on.length > 0 || (volume.kind !== 'nfs' && volume.kind !== 'cifs')) return []
     const user = servicesOf(volume, state).find((each) => services.includes(each))
-    // A name with a template, such as {{.Task.Slot}}, never appears on a node.
+    // Skip templated volume names, such as those with {{.Task.Slot}}, because nodes list only the expanded names.
     if (user === undefined || volume.name.includes('{{')) return []
     const hint = `Start ${user.name}, or exclude it with the service label swarmdeck.backup=false.`
     const message = `No reachable node has the volume for the share ${volume.name}.`

@@ -31,7 +31,7 @@ type Status = Pick<DataWithBackups, 'state' | 'why'>
 
 /**
  * Lists each volume and database with its backups, followed by backups whose source is no longer in use.
- * @param others the other saved connections. Their backups are listed on their own pages; those of unknown swarms are listed here.
+ * @param others the other saved connections. Their backups are excluded, but backups of unknown swarms are included.
  * @param backups the backups of all swarms, newest first
  */
 export function getBackupStatuses(
@@ -113,7 +113,7 @@ const matchesSource = (source: DataSource, { source: own, share }: ClusterData):
       (typeof share === 'string' || source.node === own.node)
     : own.kind === 'database' && source.service === own.service
 
-/** A database is listed as long as its service exists, even if the node with its data is gone. */
+/** Returns a status if the database runs, or was last backed up, on a lost node. Otherwise returns null. */
 function getLostDatabaseStatus(
   data: ClusterData,
   series: readonly StoredBackup[],
@@ -203,7 +203,7 @@ function stateOf(
   if (excluded) return { state: 'backedUp', why: null }
   const newestBackupMs = Date.parse(newest.createdAt)
   const overdueRule = rules.find(({ due: [latest, previous], failed }) => {
-    // The latest run may still be in progress.
+    // Require a backup from the latest scheduled run only if that run failed. Otherwise it may still be in progress.
     const requiredSince = failed === null ? previous : latest
     return requiredSince !== undefined && newestBackupMs < requiredSince.getTime()
   })

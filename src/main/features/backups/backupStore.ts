@@ -170,7 +170,10 @@ export function createBackupStore({
     return { files, backups: found.map(toStoredBackup(name)).sort(newestFirst), unreadable }
   }
 
-  /** Measures age against the manifest that was just written, because the destination's clock may differ from ours. */
+  /**
+   * Removes files left by interrupted backups. Their age is measured against the manifest that was just written,
+   * because the destination's clock may differ from this computer's.
+   */
   const removeLeftovers = async (
     storage: BackupStorage,
     newManifest: string,

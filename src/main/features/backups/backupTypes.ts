@@ -17,7 +17,7 @@ export interface StoredBackup extends BackupManifest {
 
 export type BackupRef = Pick<StoredBackup, 'destination' | 'path'>
 
-/** Plain bytes, or a stream that the node already compressed. `bytes` is called after the stream ends and returns the plain size. */
+/** An uncompressed stream, or a zstd stream from the node. Once that ends, `bytes()` returns the uncompressed size. */
 export type BackupData =
   AsyncIterable<Uint8Array> | { readonly zstd: AsyncIterable<Uint8Array>; bytes(): number }
 
@@ -70,7 +70,7 @@ export interface ScopedBackups extends BackupAccess {
     signal: AbortSignal,
   ): Promise<StoredBackup[]>
   /**
-   * Applies retention after `added` was made.
+   * Applies the retention policy after the new backup `added` has been stored.
    * @returns the deleted backups
    */
   prune(added: StoredBackup, keep: RetentionPolicy | undefined, signal: AbortSignal): Promise<StoredBackup[]>

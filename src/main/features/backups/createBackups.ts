@@ -56,7 +56,7 @@ export async function createBackups(
     compressorOf: async (host, signal) => {
       if (!formats.has(host.address)) formats.set(host.address, (await findCompressor(host, signal))?.format)
       const format = formats.get(host.address)
-      // The shell is not cached, because a lost connection closes it for good.
+      // Get the shell each time, because a cached shell would stay closed after a reconnect.
       return format === undefined ? null : { format, shell: await host.shell(signal) }
     },
   }
@@ -153,7 +153,7 @@ async function* backUp(
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress, StoredBackup> {
   let hasStarted = false
-  // Track the start separately from the byte count, because the node's compressor buffers the first megabytes.
+  // The byte count cannot show whether the backup has started, because the node's compressor buffers its output.
   const onStart = (): void => void (hasStarted = true)
   for (let attempt = 1; ; attempt += 1) {
     const dump = { timeoutMs: attempt === 1 ? 0 : TASK_RESTART_TIMEOUT_MS, onStart }
@@ -225,7 +225,7 @@ async function backUpDatabase(
   return tools.copies.add(action.destination, newBackup, progress.count(dump), signal)
 }
 
-/** The task may have moved since the backup started. */
+/** Looks up the service's current task, which may have moved to another node since the backup started. */
 function findRunningTask(steps: StepTools, name: string): Task | undefined {
   const { services, tasks } = steps.state()
   const service = [...services.values()].find((each) => each.name === name)

@@ -100,7 +100,7 @@ function redisPassword(command: readonly string[], args: readonly string[]): str
  * Checks that Redis reads the files that a restore writes. A config file can override their paths, and Redis would
  * then start empty. Does nothing for other databases.
  * Errors: `engine.conflict` if the paths differ, `host.commandFailed` if the settings cannot be read.
- * @param isLoading also require append-only mode to be off, because it makes Redis ignore the dump
+ * @param isLoading if true, append-only mode must also be off, because that mode makes Redis ignore the dump
  */
 export async function checkDataFiles(
   engine: Engine,

@@ -103,7 +103,7 @@ const EXIT_CAUSES: Readonly<Record<number, readonly [reason: string, hint: strin
   137: [NODE_REASONS.killed, 'Check that the service and the node have enough memory.'],
 }
 
-/** PostgreSQL's SQLSTATE, the error number of MariaDB and MySQL, or MongoDB's. */
+/** Matches a PostgreSQL SQLSTATE, or an error number from MariaDB, MySQL or MongoDB. */
 const ERROR_NUMBER = /ERROR: {2}([\dA-Z]{5}):|^ERROR (\d{4})\b|: (?:Got e|E)rror:? (\d{4})\b|\b(E11000)\b/
 
 /**

@@ -6,7 +6,7 @@ import type { DatabaseKind } from './databaseImages.ts'
 export interface DatabaseTools {
   /** Writes the dump to stdout uncompressed, because a pipe to a compressor would hide a failure. */
   readonly dump: string
-  /** Ends the dump that has the same `SWARMDECK_DUMP`, and releases its locks in the server. */
+  /** Stops the dump identified by the `SWARMDECK_DUMP` variable, and releases its database locks. */
   readonly stop: string
   /** A dump that sends nothing for this long is stopped. Only PostgreSQL's tool has a lock timeout of its own. */
   readonly stallTimeoutMs: number
@@ -15,17 +15,17 @@ export interface DatabaseTools {
    * @param tail the last bytes of the dump, at most `TAIL_BYTES`
    */
   readonly isComplete: (tail: Buffer) => boolean
-  /** Variables of a new, empty server in a scratch container. */
+  /** Environment variables for the temporary database server that a dump is loaded into. */
   readonly env: readonly string[]
-  /** Service variables that a new server inherits, because they determine its file layout. */
+  /** Variables that the temporary server copies from the service, because they determine the file layout. */
   readonly inheritedEnv: readonly string[]
-  /** Whether a new server also inherits the service's arguments. */
+  /** Whether the temporary server also copies the service's arguments. */
   readonly inheritsArgs: boolean
   /** Command-line options to copy from the service even if its other arguments are dropped. */
   readonly inheritedOptions: readonly string[]
-  /** The option that moves the data folder. */
+  /** The command-line option that sets the data folder. */
   readonly folderOption: string | null
-  /** Succeeds once the final server is up. Images first start a setup server, which accepts no TCP connections. */
+  /** A script that succeeds once the database is ready. During initialization, the server accepts no TCP connections. */
   readonly ready: string
   /** True if the server loads the dump from a file at startup. Otherwise the dump is piped to the `load` script. */
   readonly loadsFile: boolean
@@ -91,10 +91,10 @@ export const REDIS_FILES_SCRIPT = buildScript(
   'done',
 )
 
-/** Superuser password of a new server. It remains in effect if the dump sets none, so it must be unguessable. */
+/** Superuser password of the temporary server. It remains in effect if the dump sets none, so it must be unguessable. */
 const password = randomBytes(18).toString('hex')
 
-/** MariaDB's programs had MySQL's names before version 11. */
+/** Finds the client and dump programs, which were named `mysql` and `mysqldump` before MariaDB 11. */
 const mysqlPrograms = [
   'client=$(command -v mariadb || command -v mysql) || exit 127',
   'dump=$(command -v mariadb-dump || command -v mysqldump) || exit 127',
@@ -105,7 +105,7 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
   postgres: {
     dump: buildScript(
       ...postgresLogin,
-      // A new server is set up with the same superuser: see `preparePostgresDump`.
+      // Record the superuser's name, so that a restore can create the same user. See `preparePostgresDump`.
       'echo "-- Superuser: $user"',
       'export PGAPPNAME="$SWARMDECK_DUMP"',
       `exec pg_dumpall -U "$user" --lock-wait-timeout=${LOCK_TIMEOUT_MS}`,
@@ -173,7 +173,7 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
     env: [`MARIADB_ROOT_PASSWORD=${password}`, `MYSQL_ROOT_PASSWORD=${password}`],
     inheritedEnv: [],
     inheritsArgs: true,
-    // MariaDB's image writes the port into the data folder, for its health check.
+    // Inherit --port, because the MariaDB image saves the port in the data folder for its health check.
     inheritedOptions: ['--port', '--lower-case-table-names', '--innodb-page-size'],
     folderOption: '--datadir',
     ready: [
@@ -185,7 +185,7 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
     load: [
       ...mysqlPrograms,
       mysqlScratch,
-      // The MariaDB image's health check logs in with the password in this file, but the dump sets a different one.
+      // Read the password that the MariaDB image's health check uses, to reapply it after the dump overwrites it.
       `check=$(sed -n 's/^password=//p' "$SWARMDECK_FOLDER/.my-healthcheck.cnf" 2>/dev/null)`,
       `"$client" -uroot -e "SET GLOBAL max_allowed_packet = ${MAX_PACKET_BYTES}" || exit`,
       '{',
@@ -195,7 +195,7 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
       `  echo "SELECT CONCAT(COUNT(DISTINCT table_schema), ' databases, ', COUNT(*), ' tables') FROM information_schema.tables"`,
       `  echo "WHERE table_schema NOT IN ('mysql', 'information_schema', 'performance_schema', 'sys');"`,
       `} | "$client" -uroot -N --default-character-set=utf8mb4 --max-allowed-packet=${MAX_PACKET_BYTES} 2>/tmp/errors ||`,
-      // The client prints the whole statement before the error.
+      // Keep only the ERROR lines, because the client also prints the whole failed statement.
       "  { grep -a '^ERROR' /tmp/errors | cut -c 1-300 >&2; exit 1; }",
     ].join('\n'),
   },
@@ -204,7 +204,7 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
       'set -- --archive --port "${SWARMDECK_PORT:-27017}"',
       'user=$(first MONGO_INITDB_ROOT_USERNAME MONGODB_ROOT_USER) || exec mongodump "$@"',
       "password=$(first MONGO_INITDB_ROOT_PASSWORD MONGODB_ROOT_PASSWORD | sed \"s/'/''/g\")",
-      // As an argument, the password would show up in the process list.
+      // Pass the password on stdin, because an argument would be visible in the process list.
       'printf "password: \'%s\'\\n" "$password" |',
       '  mongodump "$@" --config /dev/stdin --username "$user" --authenticationDatabase admin',
     ),
@@ -227,7 +227,7 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
     dump: buildKillableScript(...redisLogin, 'exec redis-cli --rdb - -p "${SWARMDECK_PORT:-6379}"'),
     stop: KILL_DUMP,
     stallTimeoutMs: 30 * MINUTE_MS,
-    // An end marker and an 8-byte checksum. A diskless transfer appends 40 hex digits, which Redis ignores.
+    // A Redis dump ends with 0xFF and an 8-byte checksum. A diskless transfer appends 40 hex digits after that.
     isComplete: (tail) =>
       tail.at(-9) === 0xff ||
       (tail.at(-49) === 0xff && /^[\da-f]{40}$/.test(tail.toString('latin1', tail.length - 40))),

@@ -1,5 +1,5 @@
 // Hides a destination's bucket, access key id, SSH host and user from viewers and cluster-scoped tokens.
-// They can read operations, alerts and the audit log, so errors are masked before they get there.
+// These users can read operations, alerts and the audit log, so errors are masked before they are recorded.
 import type { Caller } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { BackupDestination, BackupLocation } from '../../../shared/model/backupDestination.ts'
@@ -14,7 +14,7 @@ const HIDDEN = 'hidden'
 export function visibleDestination(state: DestinationState, { access }: Caller): DestinationState {
   if (access === undefined || (access.role !== 'viewer' && access.clusters === null)) return state
   const problem = state.problem && maskError(AppError.fromData(state.problem), state).toData()
-  // The hint about damaged manifests names backups of all clusters.
+  // Remove the hint about damaged manifests, because it can name backups of other clusters.
   const visible = problem?.code === 'backup.damaged' ? { ...problem, hint: '' } : problem
   return { ...state, place: maskLocation(state.place), problem: visible }
 }

@@ -24,7 +24,7 @@ export interface CachedBackup {
 const storedDestination = backupDestination.extend({
   seenAt: destinationState.shape.seenAt.default(null),
   problem: destinationState.shape.problem.default(null),
-  /** Swarm ids by cluster name, for backups that record only the name. See `claimLegacyBackups`. */
+  /** Maps cluster names to swarm ids, for legacy backups that have no swarm id. See `claimLegacyBackups`. */
   legacyOwners: z.array(z.object({ cluster: z.string(), swarmId: z.string() })).optional(),
 })
 export type StoredDestination = z.infer<typeof storedDestination>

@@ -182,7 +182,7 @@ export class Destinations {
         return createFolderStorage(expandPath(location.path, homeDir))
       case 's3': {
         const [secretKey = null] = credentials.hops
-        // A test does not retry, because the user is waiting for the form.
+        // Do not retry when testing a destination, because the user is waiting for the result.
         if (secretKey !== null)
           return createS3Storage(location, secretKey, { send, maxAttempts: isTest ? 1 : 4 })
         throw new AppError('backup.destinationRefused', `No secret key is stored for ${location.bucket}.`, {

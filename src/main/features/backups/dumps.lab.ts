@@ -123,7 +123,7 @@ describe.skipIf(!hasLab)('dumps, on the lab', { timeout: 900_000 }, () => {
     await eventually(() => expect(sessions("wait_event_type = 'Lock'")).toBe('1'))
     await lab.stop(running)
     await eventually(() => expect(sessions("application_name LIKE 'swarmdeck%'")).toBe('0'), 20_000)
-    // The server did not restart its other sessions.
+    // Other database sessions must not have been interrupted.
     expect(sessions("wait_event = 'PgSleep'")).toBe('1')
 
     const timedOut = await lab.runToEnd(backUp(), TIMEOUT_MS)

@@ -24,7 +24,7 @@ export class EmptinessCheck {
     }
   }
 
-  /** Empty MySQL and MongoDB dumps still hold system data, so only a restore test recognizes them. */
+  /** Cannot detect empty MySQL or MongoDB dumps, which still contain system data. Only a restore test detects them. */
   isEmpty(plainBytes: number): boolean {
     if (plainBytes === 0) return true
     if (plainBytes > MAX_INSPECTED_BYTES) return false
@@ -40,7 +40,7 @@ function hasOnlyFolders(tar: Buffer): boolean {
   let offset = 0
   while (offset + TAR_BLOCK_BYTES <= tar.length) {
     if (tar[offset] === 0) return true
-    // `5` is a folder; `x`, `g` and `L` describe the next entry.
+    // Tar entry type `5` is a folder. Types `x`, `g` and `L` hold only metadata.
     if (!'5xgL'.includes(tar.toString('latin1', offset + 156, offset + 157))) return false
     const size = Number.parseInt(tar.toString('latin1', offset + 124, offset + 136), 8)
     offset += TAR_BLOCK_BYTES * (1 + Math.ceil(Math.abs(size) / TAR_BLOCK_BYTES))

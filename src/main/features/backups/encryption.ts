@@ -32,7 +32,7 @@ export async function* cryptStream(
   const monitor = new StreamMonitor()
   const chunks = monitor.tap(data)
   const copyChunks = async function* (): AsyncGenerator<Uint8Array> {
-    // Posting a view of a larger buffer would copy the whole buffer.
+    // Copy out chunks that are views of a larger buffer, because sending a view to the worker copies the whole buffer.
     for await (const chunk of chunks)
       yield chunk.length === chunk.buffer.byteLength ? chunk : new Uint8Array(chunk)
   }

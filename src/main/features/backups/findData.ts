@@ -90,7 +90,7 @@ function withoutDumped(volume: Volume, state: SwarmObjects): Volume {
   return { ...volume, on }
 }
 
-/** The volume on each node that uses it. A share is listed once. */
+/** Returns one entry for each node that uses the volume, or a single entry for a network share. */
 export function volumeData(volume: Volume, state: SwarmObjects): ClusterData[] {
   const running = volume.on.filter(isRunningOn)
   // If the service is stopped, include the volume on every node, because any of them could hold the current data.
@@ -119,7 +119,7 @@ export function describeVolume(volume: Volume, on: NodeVolume, state: SwarmObjec
   }
 }
 
-/** A standalone container reuses its data when it is restarted. */
+/** A standalone container counts as using its volume even while stopped, because it can be restarted. */
 const isStandaloneContainer = (user: NodeVolume['users'][number]): boolean =>
   user.service === null && !isScratch(user)
 

@@ -11,7 +11,7 @@ import { runTest, planTest } from './testBackup.ts'
 import type { BackupTools } from './backupTools.ts'
 
 const DEFAULT_TEST_EVERY_DAYS = 7
-/** A test ends some time after its run started. Without this margin, a weekly test would slip to the eighth day. */
+/** A restore test finishes later than its backup starts. Without this margin, a weekly test would slip by a day. */
 const TEST_MARGIN_MS = DAY_MS / 4
 
 /** After a failed test, every new backup is tested until one passes. */

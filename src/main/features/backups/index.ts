@@ -25,7 +25,7 @@ export const DEMO_DESTINATION = 'Demo disk'
 /** The demo has its own catalog in memory. It cannot use the user's destinations, and other clusters never see its backups. */
 export function createBackupsFeature(core: Core, featureDeps: BackupsFeatureDeps) {
   const { deps, store, clusters } = core
-  // Without background work, as in tests, the demo is treated as an ordinary cluster.
+  // If background jobs are disabled, as in tests, the demo is treated as an ordinary cluster.
   const isSeparate = ({ demo }: { readonly demo: boolean }): boolean =>
     demo && deps.worksInBackground === true
   const isDemo = (connectionId: string | undefined): boolean =>

@@ -30,7 +30,7 @@ export interface LoadSource {
 /** A path, relative to the root of the data, that must exist after the load. */
 export interface ExpectedFile {
   readonly path: string
-  /** Null for the file that marks a server's data folder. */
+  /** The expected file size. Null for a database's marker file, which only has to exist. */
   readonly bytes: number | null
 }
 
@@ -54,7 +54,7 @@ const REMOVE_TIMEOUT_MS = 20_000
 
 /**
  * Rethrows errors from the backup, the database server and Docker.
- * @param target null for a test
+ * @param target null for a restore test
  */
 export async function* loadBackup(
   host: Host,
@@ -128,7 +128,7 @@ async function unpack(
     await putFiles(engine, { container, path: `/volume/${target.folder}`, data }, signal)
   } finally {
     await removeContainer(engine, container, AbortSignal.timeout(REMOVE_TIMEOUT_MS)).catch(() => {
-      // The next backup or restore removes the leftover container.
+      // Ignore the error: the next backup or restore removes the leftover container.
     })
   }
 }

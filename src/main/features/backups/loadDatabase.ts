@@ -128,7 +128,7 @@ export async function loadDatabase(
     return summary.replaceAll(/\b1 (\w+)s\b/g, '1 $1')
   } finally {
     await removeContainer(engine, id, AbortSignal.timeout(REMOVE_TIMEOUT_MS)).catch(() => {
-      // The next backup removes the leftover container.
+      // Ignore the error: the next backup removes the leftover container.
     })
   }
 }

@@ -14,7 +14,7 @@ export interface NodeCompressor {
 const COMMANDS = { zstd: 'zstd -1 -q -c', gzip: 'gzip -1 -c' } as const
 const PROBE_TIMEOUT_MS = 10_000
 const PROBE_BYTES = 4 * 2 ** 20
-/** The approximate throughput of gzip. On a faster connection, it would be the bottleneck. */
+/** The approximate throughput of gzip. On a faster connection, gzip would be the bottleneck. */
 const GZIP_BYTES_PER_SECOND = 30e6
 
 /** Returns null if the data should be read through the Docker API instead. */

@@ -130,7 +130,7 @@ function describeInterruptions(
 const dataIdsOf = (items: readonly BackupItem[]): string[] =>
   items.flatMap((item) => (item.kind === 'missing' ? [] : dataIdOf(item.data)))
 
-/** `context.tools.backups` must be scoped to the rule. Rethrows errors from the destination. */
+/** `context.tools.backups` must be scoped to the automation rule being previewed. Rethrows errors from the destination. */
 export async function previewRetention(
   action: BackupAction,
   context: ActionContext<BackupTools>,
@@ -147,7 +147,7 @@ export async function previewRetention(
       )
 }
 
-/** Reports whether the destination responds, the size of the previous backups, and the backups that are deleted. */
+/** Reports whether the destination responds, the size of the previous backups, and the backups to be deleted. */
 async function describeDestination(
   items: readonly BackupItem[],
   { destination, keep }: BackupAction,

@@ -46,7 +46,7 @@ describe.skipIf(!canStartLab)('quitting during a backup, on the lab', () => {
     return { child, output, exited, post }
   }
 
-  /** Resolves while the volume is being read. With `stop`, the standalone container is paused. */
+  /** Resolves once the backup is reading the volume. Even in `stop` mode, the standalone container is only paused. */
   async function startBackup(meanwhile: 'stop' | 'pause') {
     const host = await startHost()
     const sources = [{ kind: 'volume', volume: 'data', node: 'node1' }]

@@ -16,7 +16,7 @@ const serviceRecord = z.object({
   }),
 })
 
-/** @param raw a service as the engine lists it */
+/** @param raw a service object from the Docker API */
 export function otherMounts(raw: unknown): OtherMount[] {
   const { ID, Spec } = parseRecord(serviceRecord, raw, 'a service')
   return (Spec.TaskTemplate.ContainerSpec?.Mounts ?? []).flatMap(({ Type, Source, Target }) =>
@@ -42,7 +42,7 @@ async function* readInventory(
     yield { state: deps.state, nodes, volumes, mounts: other, ended }
 }
 
-/** Yields immediately, then after each node. Errors: see `readVolumes`. */
+/** Yields an initial snapshot, then an update after each node is read. Errors: see `readVolumes`. */
 export async function* readData(
   deps: ReadVolumesDeps,
   includeSizes: boolean,

@@ -1,4 +1,4 @@
-// A restore in place on a share, against a fake engine. The plan, the load and the scripts' results are mocked.
+// Tests an in-place restore to a network share against a fake engine. Planning, loading and scripts are mocked.
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
 import { AppError } from '../../../shared/errors.ts'

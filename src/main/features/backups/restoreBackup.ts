@@ -58,7 +58,7 @@ import type { BackupTools } from './backupTools.ts'
 
 /** A task's container can keep running for a while after its service was scaled to 0. */
 const STOP_TIMEOUT_MS = 60_000
-/** A local swap takes two renames. A share needs one per top-level entry, which can take much longer. */
+/** Replacing a local volume's data takes two renames. A network share needs one rename per top-level entry. */
 const SWAP_TIMEOUT_MS = { local: 60_000, share: 60 * 60_000 }
 const CHECK_TIMEOUT_MS = 30_000
 const FALLBACK_IMAGE = 'busybox:stable'
@@ -134,7 +134,7 @@ class Restore {
   #staging: Staging | null = null
   /** Name of the volume or folder that the replaced data is moved to. */
   readonly #before: string | null
-  /** Set while the new volume exists without the complete backup. */
+  /** True while the new volume contains only part of the backup. */
   #isPartial = false
   #phase: 'unchanged' | 'swapping' | 'restored' = 'unchanged'
   /** True while the share may contain a mix of old and restored files. Services must stay stopped. */
@@ -298,7 +298,7 @@ class Restore {
     return null
   }
 
-  /** Finds an image with a shell. Pulls one only if the restore or a moved service needs it anyway. */
+  /** Finds an image with a shell. Pulls an image only if the restore or a moved service needs that image anyway. */
   async #findImage(engine: Engine, signal: AbortSignal): Promise<string | null> {
     const { backup, server, users } = this.#plan
     const needed = server?.image ?? users[0]?.image
@@ -340,7 +340,7 @@ class Restore {
       !(await this.#createVolume(host, before, AbortSignal.timeout(SWAP_TIMEOUT_MS.local)))
     )
       throw new AppError('engine.conflict', `Another restore of ${volume} started at the same time.`)
-    // Set before the progress report, which saves the leftovers in the crash journal.
+    // Set these fields first, because reporting progress also saves the state that is used after a crash.
     this.#mayBeMixed = share !== null
     this.#phase = 'swapping'
     yield { detail: `Replacing the data of ${volume}` }
@@ -443,8 +443,8 @@ async function waitUntilUnused(host: Host, volume: string, signal: AbortSignal):
     const engine = await host.engine(signal)
     const names: string[] = []
     for (const holder of await listVolumeContainers(engine, volume, signal)) {
-      // Count containers that have not started, too: a task is about to start, and a backup reads the volume
-      // through a container that never starts.
+      // Also count task containers that are about to start, and backup containers, which read the volume without
+      // ever starting.
       if (
         holder.running &&
         (holder.task || isScratch(holder) || (await hasStarted(engine, holder.id, signal)))

@@ -54,18 +54,18 @@ export interface RestorePlan {
   readonly isInPlace: boolean
   /** Set if a share is restored in place. */
   readonly share: { readonly address: string; readonly volume: DriverConfig } | null
-  /** The server that loads a dump. */
+  /** The temporary database server that the dump is loaded into. Null for a backup of files. */
   readonly server: Omit<NewServer, 'volume'> | null
   /** Where the database's service keeps its data. Null if the service is gone. */
   readonly database: DatabaseStorage | null
-  /** The services that are stopped for the swap, or that move to the new volume. */
+  /** The services that are stopped while the data is replaced, or that move to the new volume. */
   readonly users: readonly Service[]
   readonly uses: readonly VolumeUse[]
   /** The volume that holds the current data, if it is known. */
   readonly from: string | null
   /** Address of the network share that the services stop using after the move. */
   readonly leftShare: string | null
-  /** No container may run with these volumes during the swap. */
+  /** Volumes that no running container may use while the data is replaced. */
   readonly mounted: ReadonlyArray<{ readonly nodeId: string; readonly volume: string }>
 }
 
@@ -357,7 +357,7 @@ const container = z.object({
   User: z.string().nullish(),
 })
 
-/** Uses the service's current settings, or the backup's image if the service is gone. */
+/** Configures the temporary database server from the service's settings, or the backup's image if the service is gone. */
 export async function serverOf(
   backup: StoredBackup,
   kind: DatabaseKind,
@@ -397,7 +397,7 @@ export const moveOf = (
 
 const mountSources = z.object({ Mounts: list(z.looseObject({ Source: z.string().nullish() })) })
 
-/** Returns spec changes for checking whether a move leaves other volumes behind. Omits the restored mount. */
+/** Returns the spec changes of the moving services, without the restored mount, to check their other volumes for data loss. */
 export async function otherVolumeChanges(
   plan: RestorePlan,
   state: ClusterState,

@@ -22,7 +22,7 @@ export const stagingLabel = 'swarmdeck.restore-staging'
 const stagingRecord = z.object({
   staging: z.string(),
   target: z.string(),
-  /** A volume, or a folder in the share. Null if the target is new. */
+  /** The volume, or folder in the share, that the replaced data is moved to. Null if the target is a new volume. */
   before: z.string().nullable(),
   isShare: z.boolean(),
   /** The image that runs the scripts. */
@@ -53,7 +53,7 @@ export const releaseStaging = ({ staging }: Staging): void => void active.delete
 /**
  * Removes the staged backup. The volume created for the previous data is removed only if it is empty.
  * @param needsRepair whether a swap may have started and not finished
- * @returns `isUntouched` if the repair found that the target still has its earlier data
+ * @returns `isUntouched: true` if the repair found that the target still has its earlier data
  */
 export async function removeStaging(
   host: Host,
@@ -70,7 +70,7 @@ export async function removeStaging(
     result.status === EXIT_SWAP_INCOMPLETE
       ? mixedShareError(staging)
       : new AppError('host.commandFailed', `Cleaning up ${target} failed: ${describeFileFailure(result)}.`)
-  // Mounting a volume that is gone would create an empty one.
+  // Check that the volume still exists, because mounting a missing volume would create it.
   if (isShare && (await inspectVolume(engine, target, signal)) !== null) {
     const result = await runShareScript(job, 'clean', staging, signal)
     if (result.status !== 0) throw failure(result)
@@ -106,7 +106,7 @@ export async function removeAbandonedStaging(
   const errors: unknown[] = []
   for (const { Name, Labels } of parseRecord(volumeList, raw, about).Volumes) {
     const staging = parseStaging(Labels[stagingLabel] ?? '')
-    // Labels can be copied to another volume, for example by a backup and a restore of it.
+    // Check that the label names this volume, because a backup and restore can copy labels to another volume.
     if (staging?.staging !== Name || active.has(Name)) continue
     const isOwn = Labels[scratchLabel] === scratchLabels()[scratchLabel]
     if (!isOwn && !isAbandoned(Labels, staging.createdAt)) continue

@@ -1,5 +1,5 @@
 // Decides which backups may be deleted, and which are suspiciously small.
-// A series is the backups of one swarm and data id at one destination, newest first.
+// A series is the list of backups of one volume or database at one destination, newest first.
 import {
   isUsable,
   type BackupManifest,
@@ -18,7 +18,7 @@ type Series = readonly StoredBackup[]
 
 /** A backup that is empty or much smaller than the one before it. */
 export interface SizeDrop {
-  /** Null if the data has been empty since its first backup. */
+  /** The last backup before the size dropped. Null if the data has been empty since its first backup. */
   readonly full: StoredBackup | null
   readonly small: StoredBackup
 }
@@ -33,7 +33,10 @@ const acceptedAt = (series: Series): string | undefined =>
     .sort()
     .at(-1)
 
-/** Returns unaccepted size drops, newest first. Later growth does not clear a drop, because data may still be missing. */
+/**
+ * Returns the size drops that the user has not accepted, newest first. Later growth does not clear a drop, because
+ * data may still be missing.
+ */
 export function findSizeDrops(series: Series): SizeDrop[] {
   const since = acceptedAt(series)
   // Include backups that failed a restore test, because one may be the only copy of the data.
@@ -90,7 +93,7 @@ export const latestTest = (series: Series): RestoreTest | undefined =>
     .flatMap(({ tested, earlierTest }) => [tested ?? [], earlierTest ?? []].flat())
     .sort((a, b) => b.at.localeCompare(a.at))[0]
 
-/** Returns the fields to copy into the next manifest, so that they survive when retention deletes older ones. */
+/** Returns the fields to copy into the next manifest, so that they survive when retention deletes older manifests. */
 export function getInheritedFields(series: Series): Pick<BackupManifest, 'earlierTest' | 'sizeAcceptedAt'> {
   const earlierTest = latestTest(series)
   const sizeAcceptedAt = acceptedAt(series)

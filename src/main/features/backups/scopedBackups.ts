@@ -87,7 +87,7 @@ export function createScopedBackups(
     prune: async (added, requested, signal) => {
       const keep = effectiveKeep(requested)
       if (keep === undefined) return []
-      // A series spans several folders after a connection or a share's volume was renamed.
+      // Backups of the same data can be in several folders if the connection or a network share's volume was renamed.
       const folders = [added, ...sameData(store.listCached(), added)].map(({ path }) => folderOf(path))
       const series = sameData(await store.listFolders(added.destination, folders, signal), added)
       // Never delete the backup that was just added, even if a concurrent run created a newer one.

@@ -11,7 +11,7 @@ import { removeContainer } from '../../core/containers/createContainer.ts'
 import { hasInstanceExited, createInstanceId } from '../../core/store/processInstance.ts'
 
 export const scratchLabel = 'swarmdeck.backup-scratch'
-/** Lists the ids of the containers that stay paused while the labeled container exists. */
+/** A label on a temporary container. It lists the ids of the containers that were paused for the backup. */
 const pausedLabel = 'swarmdeck.backup-paused'
 /** Marks containers that must run to completion, even if the process that started them has exited. */
 export const uninterruptibleLabel = 'swarmdeck.backup-uninterruptible'
@@ -32,7 +32,7 @@ const containerRecord = z.object({ Id: z.string(), Created: numberOrZero, State:
 /** Whether the process that created a container or volume with these labels is gone. */
 export function isAbandoned(labels: Readonly<Record<string, string>>, createdAt: string): boolean {
   const [host = '', ...program] = (labels[scratchLabel] ?? '').split(' ')
-  // For a process on another machine, only the age can be checked.
+  // The PID of a process on another machine cannot be checked, so rely on the age of the container or volume.
   const isAlive = host === hostname() ? undefined : () => true
   return hasInstanceExited({ program: program.join(' '), at: createdAt }, currentProcess, isAlive)
 }
@@ -61,7 +61,7 @@ const setPauseState = async (engine: Engine, id: string, verb: 'pause' | 'unpaus
   try {
     await engineRequest(engine, request, signal)
   } catch (error) {
-    // An earlier attempt succeeded but its response was lost, or the container has exited.
+    // Ignore errors that mean the container is already in the requested state (after a retry) or has exited.
     const isDone =
       error instanceof AppError && /is (?:already|not) paused|is not running/i.test(error.message)
     if (!isDone && !(error instanceof AppError && error.code === 'engine.notFound')) throw error

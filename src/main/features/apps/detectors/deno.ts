@@ -79,7 +79,8 @@ export const deno: Detect = async (folder, overrides) => {
       LATEST_VERSION,
   )
   const build = overrides.build ?? (tasks['build'] === undefined ? '' : 'deno task build')
-  // Installing in a workspace needs all of its members. Deno 1 installs only what the program imports.
+  // Copy all files first in a workspace, because the install needs every member package. On Deno 1, skip
+  // the install step, because that version installs only what the program imports.
   const needsAllFiles = /"(?:workspaces?|links|patch)"\s*:|"vendor"\s*:\s*true/.test(`${text}${packageText}`)
   const manifestFiles = [file ?? '', 'deno.lock', 'package.json', '.npmrc', importMap].filter((name) =>
     paths.has(name),

@@ -208,7 +208,7 @@ async function sdkOf({ read }: AppFolder, runtime: string): Promise<{ tag: strin
   if (sdk === undefined || exact === undefined || release === undefined) return { tag: runtime }
   if (!/patch|disable/i.test(sdk.rollForward))
     return { tag: Number(release) > Number(runtime) ? release : runtime }
-  // Only SDK versions ending in 00 are guaranteed to have an image tag. For other patches, use the release tag.
+  // Only SDK versions ending in 00 are guaranteed to have an image tag. Otherwise use the major.minor tag.
   return patch === '00' || /disable/i.test(sdk.rollForward)
     ? { tag: exact }
     : { tag: release, replaces: exact }

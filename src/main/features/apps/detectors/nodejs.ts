@@ -47,7 +47,7 @@ interface Framework {
   readonly pages?: string
 }
 
-/** The first match wins. Frameworks come first because they depend on bundlers and servers. */
+/** The first match wins. Frameworks are listed before the bundlers and servers that they depend on. */
 const frameworks: readonly Framework[] = [
   { name: 'next', title: 'Next.js', start: 'npx next start' },
   { name: 'nuxt', title: 'Nuxt', start: 'node .output/server/index.mjs' },
@@ -341,7 +341,7 @@ async function detectPackageManager(
           : `npm install -g --force @yarnpkg/cli-dist@${versionOf('yarn') ?? '4'}`,
       install,
       installOne: (member) => (canFocus ? `yarn workspaces focus ${member} ${name}`.trimEnd() : install),
-      // Yarn 2 and later may load packages from the cache at runtime, so it must stay in the image.
+      // No cache mount for Yarn 2 and later, which may load packages from the cache at runtime.
       caches: isClassic ? ['/usr/local/share/.cache/yarn'] : [],
     }
   }
@@ -440,7 +440,7 @@ function findAngularOutputFolder(text: string | null): string {
     /"outputPath"\s*:\s*(?:"([\w./-]+)"|\{([^}]*)\})/.exec(text ?? '') ?? []
   const path = plain ?? /"base"\s*:\s*"([\w./-]+)"/.exec(outputOptions)?.[1] ?? `dist/${name}`
   const browser = /"browser"\s*:\s*"([\w./-]*)"/.exec(outputOptions)?.[1] ?? 'browser'
-  // The application builder writes browser and server output to separate subfolders. Match the "builder" key,
+  // Angular's application builder writes browser and server output to separate subfolders. Match the "builder" key,
   // because other settings also end in ":application".
   const isApplicationBuilder = /"builder"\s*:\s*"[^"]*:application"/.test(text ?? '')
   return isApplicationBuilder && browser !== '' ? `${path}/${browser}` : path

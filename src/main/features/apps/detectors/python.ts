@@ -121,7 +121,7 @@ function installSteps(
   const pip = (args: string): string => run(`pip install ${args}`, '/root/.cache/pip')
   const serverSteps = server === '' ? [] : [pip(server)]
   if (paths.has('uv.lock')) {
-    // Installing in a workspace needs all of its members.
+    // In a uv workspace, copy all files first, because the install needs every member package.
     const needsAllFiles = /^\[tool\.uv\.(?:workspace|sources)/m.test(project ?? '')
     const sync = (flags: string): string => run(`uv sync --frozen --no-dev${flags}`, '/root/.cache/uv')
     return [

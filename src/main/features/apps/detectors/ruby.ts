@@ -69,7 +69,7 @@ export const ruby: Detect = async (folder, overrides) => {
       needsAllFiles ? 'COPY . .' : `COPY ${manifestFiles.join(' ')} ./`,
       'RUN bundle install',
       !needsAllFiles && 'COPY . .',
-      // Ruby has not bundled a web server since 3.0. This must follow the COPY, which would overwrite the Gemfile.
+      // Add Puma, because Ruby 3 bundles no web server. Do this after the COPY, which would overwrite the Gemfile.
       !hasServer && 'RUN bundle add puma',
       ...(hasNode ? await installNodePackages(folder) : []),
       build !== '' && run(build),
@@ -91,7 +91,7 @@ const railsKeyVariable = ({ paths }: AppFolder): string =>
     ? 'RAILS_MASTER_KEY'
     : 'SECRET_KEY_BASE'
 
-/** The Gemfile's version takes precedence, because Bundler rejects any other. */
+/** The Ruby version in the Gemfile takes precedence, because Bundler rejects any other version. */
 async function detectVersion(folder: AppFolder, gemfile: string, lock: string): Promise<string> {
   const range = /^\s*ruby[\s(]+((?:['"][^'"]+['"][, ]*)+)/m.exec(gemfile)?.[1]
   return (

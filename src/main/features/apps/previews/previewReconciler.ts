@@ -47,7 +47,7 @@ interface DesiredPreview {
   readonly commit: string
 }
 
-/** Polling is slow because GitHub allows only 60 unauthenticated requests per hour. Webhooks skip the wait. */
+/** Polling is slow because GitHub allows only 60 unauthenticated requests per hour. A webhook triggers a poll. */
 const PULL_REQUEST_POLL_INTERVAL_MS = 5 * 60_000
 /** How long to wait before retrying a preview that was rejected before its build started. */
 const RETRY_DELAY_MS = 30 * 60_000
@@ -59,7 +59,7 @@ export class PreviewReconciler {
     string,
     { readonly commit: string; readonly at: number; readonly why: string }
   >()
-  /** The most recently started preview per app. Tracked here because it has no service until it is built. */
+  /** The last preview started for each app. A preview has no service until it is built, so it is tracked here. */
   readonly #lastStarted = new Map<string, string>()
 
   /** Remembers webhooks that arrive while the app is being deployed, for example after a merge. */

@@ -30,8 +30,8 @@ const gitHubPullRequest = z
   })
   .transform(({ number, title, html_url: url, state, user, head, base }): PullRequest => {
     const ref = `refs/pull/${number}/head`
-    // A deleted fork has no repository. Gitea lets anyone with read access open a pull request without a branch,
-    // so those count as forks too.
+    // `head.repo` is missing if the fork was deleted. Gitea pull requests without a branch also count as forks,
+    // because anyone with read access can open them.
     const isFork = !head.repo || head.repo.id !== base.repo?.id || head.ref === ref
     const by = user?.login ?? ''
     return {

@@ -59,7 +59,7 @@ export async function readRegistryAuth(tools: Tools, signal: AbortSignal): Promi
 }
 
 /**
- * Arguments: the app name, then the digests to keep. Works on the files, because the registry API does not list
+ * Arguments: the app name, then the digests to keep. Edits the storage directly, because the registry API does not list
  * untagged manifests. Also keeps manifests referenced by a kept index, and anything newer than the newest kept
  * version, which may belong to a deploy in progress. The registry is paused during garbage collection so that no
  * push lands between marking and deleting layers.

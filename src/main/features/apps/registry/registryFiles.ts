@@ -1,4 +1,5 @@
-// The stack for the built-in registry: a store with its volume on one node, and a relay on every node.
+// The built-in registry's stack. The `store` service runs the registry on one node, and the `relay` service
+// forwards requests to it from every node.
 import { randomBytes } from 'node:crypto'
 import { hash } from 'bcryptjs'
 import { pinnedImage } from '../../../../shared/imageTags.ts'
@@ -8,7 +9,7 @@ import { REGISTRY_PORT } from '../../../../shared/apps/swarmRegistry.ts'
 export const storeImage = pinnedImage('registry')
 export const relayImage = pinnedImage('nginx')
 export const registryUser = 'swarm'
-/** Mounted in both the store and the relay. */
+/** Mounted in both the `store` and `relay` services. */
 export const passwordFile = '/run/secrets/password'
 /** The default config path in Registry v2. Also used with later versions, so that one cleanup script fits all. */
 export const storeConfig = '/etc/docker/registry/config.yml'
@@ -128,7 +129,7 @@ exec nginx -c /tmp/nginx.conf
  */
 export async function registryFiles(node: string): Promise<StackSource> {
   const password = randomBytes(24).toString('hex')
-  // The registry verifies the hash on every request, and a random 192-bit password is safe with a low cost.
+  // Use a low bcrypt cost, because the hash is verified on every request. That is safe for a random 192-bit password.
   const htpasswd = `${registryUser}:${await hash(password, 4)}\n`
   const texts = {
     'docker-compose.yml': compose(node),

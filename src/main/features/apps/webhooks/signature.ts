@@ -12,7 +12,7 @@ export const generateSecret = (): string => `${prefix}${randomBytes(32).toString
 
 const getHeader = (headers: IncomingHttpHeaders, name: string): string => String(headers[name] ?? '')
 
-/** Order matters: Gitea and Forgejo also send GitHub's headers. */
+/** GitHub must be checked last, because Gitea and Forgejo also send GitHub's headers. */
 const eventHeaders = [
   ['Gitea', 'x-gitea-event'],
   ['GitLab', 'x-gitlab-event'],
