@@ -13,7 +13,7 @@ test('closing during a backup restarts the stopped service, ends streams and lea
   const home = mkdtempSync(join(tmpdir(), 'swarmdeck-shutdown-'))
   const engine = await startDemoEngine({ nodes: 5, services: 12 })
   const start = async () => {
-    // The swarm outlives the app.
+    // Stub `close`, so that the demo swarm keeps running after the app closes.
     const app = await testApp({
       homeDir: home,
       startDemo: async () => ({ ...engine, close: async () => {} }),

@@ -1,5 +1,5 @@
-// `POST /hooks/CLUSTER`, which Git servers call. It needs no token and accepts any Host, so that a reverse
-// proxy can publish just this path. The signature authenticates the caller, and a delivery itself changes nothing.
+// Handles `POST /hooks/CLUSTER` from Git servers. It needs no token and accepts any Host header, so that a reverse
+// proxy can publish just this path. This is safe because requests are signed and make no changes directly.
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { AppError } from '../../shared/errors.ts'
 import { sendData, sendError } from './rest/response.ts'

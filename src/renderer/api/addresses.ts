@@ -42,7 +42,7 @@ export const address = {
   /** The template catalog, optionally with a template selected. */
   templates: (connectionId: string, template?: string) =>
     `${clusterPath(connectionId, 'stacks', '+templates')}${template === undefined ? '' : `?template=${encodeURIComponent(template)}`}`,
-  /** A new stack, with the repository filled in. */
+  /** The form for a new stack, with the Git repository filled in. */
   stackFromGit: (connectionId: string, source: { url: string; ref: string; path: string }) =>
     `${clusterPath(connectionId, 'stacks', '+new')}?${new URLSearchParams({ ...source }).toString()}`,
   /** The deploy plan for restoring the revision with this ID. */

@@ -65,7 +65,7 @@ export function applyChanges(state: SnapshotState, changes: readonly ClusterChan
   return joined(changes).reduce(applyChange, state)
 }
 
-/** Merges consecutive changes that remove nothing. This saves work, because each applied change copies the maps. */
+/** Merges consecutive changes unless they remove objects. This saves time, because applying a change copies the maps. */
 function joined(changes: readonly ClusterChange[]): readonly ClusterChange[] {
   const all: ClusterChange[] = []
   for (const change of changes) {
@@ -102,8 +102,8 @@ function applyChange(state: SnapshotState, change: ClusterChange): SnapshotState
     link: change.link ?? state.link,
     problem: change.problem === undefined ? state.problem : change.problem,
   }
-  // While loading, keep showing the previous snapshot (or the service list, which a large swarm sends before
-  // its tasks). Show partially loaded data only if neither exists.
+  // While loading, keep showing the previous snapshot. On the first load of a large swarm, keep showing the
+  // service list, which arrives before the tasks. Show other partial data only if there is nothing else to show.
   const hasPreviousData =
     state.synced || (change.reset ? state.shown.services.length > 0 : state.next !== state.shown)
   if (isLoading && hasPreviousData) return { ...state, ...envelope, next: objects }

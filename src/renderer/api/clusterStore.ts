@@ -14,7 +14,7 @@ export interface ClusterSnapshot extends ClusterObjects {
   readonly link: LinkState
   /** True once the initial load has finished. Until then, the lists may be incomplete. */
   readonly synced: boolean
-  /** Whether updates are currently arriving. If false, `asOf` is the time of the data. */
+  /** True while updates are arriving. If false, `asOf` shows when the data was last current. */
   readonly live: boolean
   readonly asOf: string | null
   /** Set if the connection works but there is no swarm, or if the stream failed. */
@@ -32,7 +32,7 @@ export interface ClusterStore extends LiveValue<ClusterSnapshot> {
 }
 
 export interface ClusterStoreDeps {
-  /** Opens `cluster.watch` of this connection. */
+  /** Opens `cluster.watch` for this connection. */
   readonly watch: (signal: AbortSignal) => AsyncIterable<ClusterChange>
   readonly wire: LiveValue<TransportStatus>
   readonly connection: Connection

@@ -9,7 +9,7 @@ export interface FollowOptions<T> {
   readonly open: (signal: AbortSignal) => AsyncIterable<T>
   /** If this returns a promise, the next item waits for it. */
   readonly onItem: (item: T) => void | Promise<void>
-  /** Called with null after recovery. Disconnects are not reported here, because the transport status covers them. */
+  /** Called with each stream error, and with null after recovery. Disconnects appear only in the transport status. */
   readonly onError?: (error: AppErrorData | null) => void
   readonly wire: LiveValue<TransportStatus>
 }

@@ -10,7 +10,7 @@ const HIDDEN_FLUSH_MS = 250
 
 /**
  * Calls `apply` with everything that was added since the last frame.
- * @param getDelayMs returns a delay to use instead of the next frame, or 0
+ * @param getDelayMs returns how long to wait before calling `apply`, or 0 to wait for the next frame
  */
 export function frameBatch<T>(
   apply: (items: readonly T[]) => void,

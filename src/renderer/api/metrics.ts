@@ -1,4 +1,4 @@
-// Hooks for the current cluster's metrics. Mounted components share one stream, plus one for each set of tasks.
+// Hooks for the current cluster's metrics. Components that request the same task scope share one stream.
 import { useApi } from './ApiProvider.tsx'
 import type { TaskScope } from '../../shared/model/metrics.ts'
 import { useConnectionId, useLiveValue } from './cluster.ts'

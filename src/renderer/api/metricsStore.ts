@@ -38,7 +38,7 @@ export interface MetricsStore extends LiveValue<LiveMetrics> {
 }
 
 export interface MetricsStoreDeps {
-  /** Opens `metrics.watch` of this connection. */
+  /** Opens `metrics.watch` for this connection. */
   readonly watch: (signal: AbortSignal) => AsyncIterable<ClusterMetrics>
   readonly wire: LiveValue<TransportStatus>
   /** Called when the stream closes because it has no subscribers. */
@@ -47,7 +47,7 @@ export interface MetricsStoreDeps {
 
 export const TREND_WINDOW_MS = 15 * 60_000
 const THROTTLE_MS = 10_000
-/** Keeps the stream open during navigation. */
+/** Delays closing an unused stream, so that it stays open while the user navigates between pages. */
 const IDLE_CLOSE_DELAY_MS = 5_000
 
 export const noMetrics: LiveMetrics = {

@@ -291,7 +291,7 @@ export const appBuildsQuery = (client: Client, connectionId: string) =>
     refetchInterval: 5_000,
   })
 
-/** An app's error lines per minute, for both versions during a canary deployment. */
+/** The number of errors that an app logs per minute. Covers both versions during a canary deployment. */
 export const appErrorsQuery = (client: Client, connectionId: string, app: string) =>
   queryOptions({
     queryKey: [...keys.apps(connectionId), 'errors', app],
@@ -302,8 +302,8 @@ export const appErrorsQuery = (client: Client, connectionId: string, app: string
 
 /**
  * Checks the app's URL as a visitor would see it.
- * @param domain null checks the published port
- * @param isRunning part of the key, so that a result from before the first task started is not reused
+ * @param domain the domain to check, or null to check the published port
+ * @param isRunning included in the query key, so that the site is checked again when its first task starts
  */
 export const siteQuery = (
   client: Client,

@@ -43,7 +43,7 @@ export function openWebSocketTransport(
   })
 }
 
-/** The WebSocket API hides the HTTP status, so this sends a plain request with the same token. */
+/** Finds out why the WebSocket failed. Browsers hide its HTTP status, so this sends a REST request with the same token. */
 async function diagnoseFailure(token: string, page: string): Promise<AppError> {
   try {
     const response = await fetch(new URL('/api/connections', page), {

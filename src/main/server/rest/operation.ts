@@ -7,7 +7,7 @@ import { waitUntil } from '../../core/jobs/waitUntil.ts'
 import { connectionQuery, parseQuery, resolveConnection, type RestRequest } from './request.ts'
 
 const POLL_INTERVAL_MS = 250
-/** The default `wait` of most routes that respond only when their operation has finished. */
+/** The default `wait` for routes that wait for their operation to finish. A few routes use a different value. */
 export const LONG_WAIT_SECONDS = 120
 
 /** An operation that did not succeed. */
@@ -45,7 +45,7 @@ export const waitQuery = z.object({
 })
 export const operationQuery = connectionQuery.extend(waitQuery.shape)
 
-/** With 0 seconds, the response is sent as soon as Docker has accepted the change. */
+/** Reads `?wait`. If it is 0, the response is sent as soon as Docker has accepted the change. */
 export function waitFromQuery(request: RestRequest, defaultSeconds = 0): Wait {
   const seconds = parseQuery(waitQuery, request).wait ?? defaultSeconds
   return { seconds, isDeadline: seconds > 0 }
@@ -57,7 +57,7 @@ export const waitFromBody = (wait: number | undefined, defaultSeconds: number): 
   isDeadline: wait !== undefined && wait > 0,
 })
 
-/** Runs an action and waits up to `?wait` seconds for it to finish. `seconds` is the default. */
+/** Runs an action and waits up to `?wait` seconds for it to finish. `seconds` applies if `?wait` is omitted. */
 export async function runAction(request: RestRequest, action: ActionInput, seconds = 0): Promise<Operation> {
   const wait = waitFromQuery(request, seconds)
   const connectionId = await resolveConnection(request)

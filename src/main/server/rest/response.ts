@@ -166,7 +166,7 @@ export const sendText = (response: ServerResponse, chunks: AsyncIterable<string>
   sendChunks(response, 200, 'text/plain', chunks)
 
 /**
- * Streams chunks as they arrive. The headers wait for the first chunk, so that an early failure still gets a
+ * Streams chunks as they arrive. Headers are sent with the first chunk, so that an early failure still gets a
  * normal error response. After a later failure, the caller appends an error line and closes the connection.
  */
 async function sendChunks(

@@ -13,13 +13,13 @@ import type { Handler, Mapping } from './route.ts'
 type ResultField<M> = M extends Method ? keyof OutputOf<M> & string : never
 
 interface CallOptions<M> extends Pick<Handler, 'status'> {
-  /** Without a schema, the body is ignored. */
+  /** The schema of the request body. If omitted, the body is ignored. */
   readonly body?: z.ZodType<Json>
   /** Constant input fields. */
   readonly fixed?: Json
   /** Responds with this field of the result. */
   readonly pick?: ResultField<M>
-  /** Cancels a command if the caller disconnects. Queries are always canceled. */
+  /** Cancels a command if the caller disconnects. Queries are canceled on disconnect even without this option. */
   readonly cancelable?: true
 }
 

@@ -1,4 +1,4 @@
-// Editing and running rules over REST, and what tokens may do with them, on the demo cluster.
+// Tests editing and running automation rules over REST, including token permissions, on the demo cluster.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { contract, type Client } from '../../../shared/contract/index.ts'

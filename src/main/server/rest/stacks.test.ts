@@ -93,7 +93,7 @@ describe('POST /api/swarm/deploy-stack', () => {
         // As in `docker stack deploy`, .env is read only if env_file names it.
         readsDotEnv: false,
         profiles: [],
-        // As when the Docker CLI reads from stdin, relative bind mounts start at the working directory.
+        // Relative bind mounts resolve against the working directory, as with `docker stack deploy -c -`.
         origin: { folder: process.cwd(), home: homedir() },
       },
     })

@@ -23,7 +23,7 @@ export function rejectUnknownFields(
   } else if (schema instanceof z.ZodPipe) {
     rejectUnknownFields(schema.in, value, path)
   } else if (schema instanceof z.ZodUnion) {
-    // If no option matches, normal validation reports the error.
+    // If no member of the union matches, schema validation reports the error later.
     const matching = schema.options.find((option) => z.safeParse(option, value).success)
     if (matching !== undefined) rejectUnknownFields(matching, value, path)
   } else if (schema instanceof z.ZodArray && Array.isArray(value)) {

@@ -30,11 +30,11 @@ export interface ActionFormProps {
   readonly onClose: () => void
   /** Called once Docker has accepted the actions. Default: `onClose`. */
   readonly onAccepted?: (operations: readonly Operation[]) => void
-  /** The button label until the preview supplies one. */
+  /** The button label to show until the preview has loaded. */
   readonly confirm: string
-  /** The title until the preview supplies one. By default, it is derived from the actions. */
+  /** The title to show until the preview has loaded. By default, it is derived from the actions. */
   readonly provisional?: string
-  /** False while a field is invalid or unchanged. There is no preview then, and the button is disabled. */
+  /** Pass false while a field is invalid or unchanged, to hide the preview and disable the button. */
   readonly isReady?: boolean | ((isLater: boolean) => boolean)
   /** True while a required checkbox is unchecked. The preview is still shown. */
   readonly held?: boolean
@@ -236,7 +236,7 @@ interface RunState {
 }
 const idle: RunState = { busy: false, accepted: [], error: null, errorTitle: undefined }
 
-/** @param onDone called once Docker has accepted all actions. The operations continue in the tray. */
+/** @param onDone called once Docker has accepted all actions. The tray then shows their progress. */
 export function useRunActions(
   connectionId: string,
   onDone: (operations: readonly Operation[]) => void,

@@ -24,7 +24,7 @@ export function useDataConsent(
   previewRisks: readonly DataRisk[] | undefined,
   refusal: AppErrorData | null,
 ): DataConsent {
-  // The error's list of risks is never refetched, so track which risks the user has fixed by pinning a service.
+  // Risks listed in the error are never refetched, so remember which of them the user fixed by pinning a service to a node.
   const [resolved, setResolved] = useState<readonly { refusal: AppErrorData | null; text: string }[]>([])
   const errorRisks = (dataRiskDetails.safeParse(refusal?.details).data?.dataRisks ?? []).filter(
     ({ text }) => !resolved.some((each) => each.refusal === refusal && each.text === text),

@@ -12,13 +12,13 @@ export interface DraftActionFormProps extends Omit<
   'actions' | 'keptAs' | 'ruleActions' | 'settling'
 > {
   /**
-   * Compared by value. Pass undefined while the fields are invalid. Exception: if the action can be saved as a
-   * rule, always pass it and set `isReady` instead, because its kind determines which triggers are offered.
+   * The action to preview and run, compared by value. Pass undefined while the fields are invalid. If the action
+   * can be saved as a rule, pass it anyway and set `isReady` to false: the form needs its kind to offer triggers.
    */
   readonly action: ActionInput | undefined
   /** If false, there is no preview and the button is disabled. */
   readonly isReady?: boolean
-  /** Replacements for the action's secret fields, which must not end up in the key of the cached preview. */
+  /** Placeholder values for the action's secret fields, which keep secrets out of the preview's cache key. */
   readonly masked?: Readonly<Record<string, unknown>>
 }
 

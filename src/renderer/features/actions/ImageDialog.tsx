@@ -27,7 +27,10 @@ const versions = [
   { value: 'minor', label: 'The newest minor version, as in 1.x' },
 ] as const
 
-/** If the image is unchanged, uses the tag that the service has at run time, so that a rule never reverts a release. */
+/**
+ * If no new image was chosen, makes the action use whichever tag the service has when the action runs.
+ * With a fixed tag, an automation rule could revert a later release.
+ */
 function withDefaults(action: ChangeImage): ChangeImage {
   if (action.newest === undefined && action.image !== action.from) return action
   return { ...action, image: withoutDigest(action.image), newest: action.newest ?? 'build' }
@@ -35,7 +38,7 @@ function withDefaults(action: ChangeImage): ChangeImage {
 
 export interface ImageDialogProps {
   readonly connectionId: string
-  /** If there are several actions, each service keeps its image name, and only its tag is resolved again or upgraded. */
+  /** With several actions, the dialog can only refresh or upgrade each service's tag, not change its image name. */
   readonly actions: Actions
   readonly onTitle: (title: string) => void
   readonly onClose: () => void

@@ -54,7 +54,7 @@ function open(
   const previewMock = vi.fn((input: ActionRequest) =>
     Promise.resolve((responses.preview ?? (() => preview()))(input)),
   )
-  // A partial client shows that the dialogs call only these methods.
+  // The fake client implements only the methods that the dialogs call.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   const client = {
     connections: { watch: responses.snapshot ? saved : neverYields },

@@ -19,8 +19,8 @@ import { provisionalTitle } from './actionLabels.ts'
 import { withoutPreconditions } from './withoutPreconditions.ts'
 
 /**
- * Returns a function that opens the dialog for one action, or for several of the same kind. For scaling and
- * image changes, pass the current value, and repeat it in `from` so that concurrent changes are detected.
+ * Returns a function that opens the dialog for one action, or for several of the same kind. For scale and image
+ * actions, set both the new value and `from` to the current value. `from` is used to detect concurrent changes.
  * @param connectionId defaults to the current cluster
  */
 export function useActionDialog(

@@ -40,7 +40,7 @@ export function useBlocked(requiredAccess: RequiredAccess = 'operator'): string 
   return transport.state === 'open' ? reason : 'The page has lost its connection to Swarmdeck'
 }
 
-/** Actions for a host that is not in a swarm, or whose swarm is broken. */
+/** Actions that are allowed even if the host is not in a swarm or its swarm is broken. */
 const worksWithoutSwarm: ReadonlySet<ActionKind> = new Set<ActionKind>([
   'compose.up',
   'compose.down',

@@ -2,6 +2,6 @@
 // confirmation may have become necessary after the dialog opened.
 import type { ActionInput } from '../../../shared/actions/index.ts'
 
-/** @param typed empty if the dialog required no name */
+/** @param typed the name that the user typed, or an empty string if no confirmation was required */
 export const withTypedName = (action: ActionInput, typed: string): ActionInput =>
   action.kind === 'swarm.leave' && typed !== '' ? { ...action, typedName: typed } : action

@@ -79,7 +79,7 @@ export function EventRow({ event, connectionId, isCurrent = false, children }: E
   )
 }
 
-/** A period that was not recorded. */
+/** Marks a period in which no events were recorded. */
 const Gap = ({ event: { at, attributes } }: { readonly event: SwarmEvent }) => (
   <li className={classes.row}>
     <StatusGlyph status="idle" size={14} />

@@ -46,7 +46,7 @@ export function buildTimeline(
     .sort((a, b) => (a.at < b.at ? 1 : a.at > b.at ? -1 : 0))
 }
 
-/** Keeps the entries about a service or its stack, and the gap markers. */
+/** Keeps entries about the service or its stack, and entries that mark a gap in the recording. */
 export const filterByService = (
   all: readonly TimelineEntry[],
   name: string,

@@ -28,7 +28,7 @@ export function useEvents(connectionId: string, limit: number, name?: string): E
         error: null,
       })),
     )
-    // Request past events separately, because a silent stream cannot distinguish "empty" from "still loading".
+    // Request past events separately. If the stream sends nothing, it could be either empty or still loading.
     const stop = new AbortController()
     client.cluster.events(asked, { signal: stop.signal }).then(
       (past) =>

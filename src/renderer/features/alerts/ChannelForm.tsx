@@ -44,7 +44,7 @@ export function ChannelForm({ channel, rules, onClose }: ChannelFormProps) {
       chosen: subscribedRuleIds,
     },
     validate: ({ isAll, chosen, ...fields }) =>
-      // If the stored address is lost, it must be entered again.
+      // If the channel's saved URL is no longer available, require the user to enter it again.
       validate(isNew || !channel.usable ? channelDraft : channelChange, {
         ...fields,
         rules: isAll ? null : chosen,

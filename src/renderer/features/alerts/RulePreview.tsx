@@ -52,7 +52,7 @@ interface HistoryChartProps {
   readonly threshold: number
 }
 
-/** Charts the last week of the node or service that would have fired most often, with the rule's threshold. */
+/** Charts a week of metrics against the threshold, for the node or service that would have had the most alerts. */
 function HistoryChart({ highest: { name, times, percents }, threshold }: HistoryChartProps) {
   const lines = useMemo(() => [{ values: percents, color: 'chart-3' as const, dashed: false }], [percents])
   return (

@@ -86,7 +86,7 @@ export function BuildPanel({ name, app, isHealthy = false }: BuildPanelProps) {
       </Panel>
     )
   const { status, word } = buildStateLabels[build.state]
-  // Hide the failure if the version has since become healthy, for example after a settings change.
+  // Hide a failed deploy's error if its commit is now live and healthy, for example after a settings change.
   const hasRecovered = isHealthy && app !== null && currentVersion(app)?.commit === build.commit
   return (
     <Panel

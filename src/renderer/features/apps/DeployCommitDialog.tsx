@@ -134,7 +134,7 @@ function DeployCommitDialog({
   )
 }
 
-/** Returns the version built from the commit. Returns undefined if that is the live or canary version. */
+/** Finds the version built from the commit, unless that version is already running as the live or canary version. */
 function findSwitchableVersion(app: App, commit: string) {
   const version = findBuiltVersion(app, commit)
   return version === currentVersion(app) || version?.image === app.next?.version.image ? undefined : version

@@ -17,7 +17,7 @@ import classes from './Apps.module.css'
 import { currentVersion } from './appDisplay.ts'
 import { useAppBuilds, useDeployCommit } from './useApps.ts'
 
-/** How many versions with a pruned image to list. The rest appear only in the build history. */
+/** The maximum number of versions to list whose image has been pruned. Others appear only in the build history. */
 const MAX_PRUNED_ROWS = 3
 
 interface VersionsPanelProps {

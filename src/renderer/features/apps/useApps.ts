@@ -51,7 +51,7 @@ export function useCheckCommits(app: string) {
   })
 }
 
-/** Inspects the given ref, or the latest commit if null, and opens the deploy confirmation. */
+/** Inspects the given ref, or the latest commit if the ref is null, and opens the deploy confirmation. */
 export function useDeployCommit(app: App) {
   const client = useClient()
   const act = useActionDialog()

@@ -1,5 +1,5 @@
-// The New rule dialog. After the user picks an action, service and backup actions open their own dialog, and
-// all other actions open the rule editor.
+// The New rule dialog, in which the user picks an action. Picking a service or backup action opens that action's
+// dialog. Picking any other action opens the rule editor.
 import { useState } from 'react'
 import type { ClusterSnapshot } from '../../api/cluster.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'

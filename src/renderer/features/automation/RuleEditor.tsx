@@ -98,7 +98,7 @@ export function RuleEditor({ rule, cluster, control }: RuleEditorProps) {
   const [initialTrigger] = useState(triggerState.values)
   const trigger = triggerState.values.kind
   const actions = steps.flatMap((step) => step.actions)
-  // By default, a new rule handles every alert, including those that fire during a run.
+  // By default, alerts that fire while the rule is running are queued, so that none is missed.
   const chosenOverlap = overlap ?? (trigger === 'alert' ? 'wait' : 'skip')
 
   const save = useMutation({

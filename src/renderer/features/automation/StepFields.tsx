@@ -1,4 +1,4 @@
-// The fields of one step of a rule. Settings that have a dialog are summarized here and edited there.
+// The fields of one step of a rule. If the step's action has its own dialog, its settings appear here only as a summary.
 import { Button, Checkbox, Input, MultiSelect, Select, TextInput } from '@mantine/core'
 import { allNodes } from '../../../shared/actions/images.ts'
 import { getActionLabels, type Action } from '../../../shared/actions/index.ts'

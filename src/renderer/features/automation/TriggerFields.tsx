@@ -94,7 +94,7 @@ interface TimeZoneSelectProps {
 }
 
 function TimeZoneSelect({ value, onChange }: TimeZoneSelectProps) {
-  // The runtime's list omits UTC and aliases such as Asia/Kolkata, which a rule may use.
+  // Intl.supportedValuesOf omits UTC and aliases such as Asia/Kolkata, so add the zones that this rule may need.
   const zones = useMemo(
     () => [...new Set([localTimeZone, 'UTC', value, ...Intl.supportedValuesOf('timeZone')])],
     [value],

@@ -112,6 +112,6 @@ const removesNothing = (prune: Extract<Action, { kind: 'image.prune' }>): boolea
   prune.images === 'none' &&
   ![prune.buildCache, prune.containers, prune.stopped, prune.networks, prune.volumes].includes(true)
 
-/** Selecting "All nodes" replaces the other nodes, and selecting a node replaces "All nodes". */
+/** Selecting "All nodes" deselects individual nodes, and selecting a node deselects "All nodes". */
 export const normalizeNodes = (selected: readonly string[]): string[] =>
   selected.at(-1) === allNodes ? [allNodes] : selected.filter((node) => node !== allNodes)

@@ -117,7 +117,7 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
     if (selection.kind === 'sources') return selection.sources
     return (reading?.data ?? []).filter((each) => isSelected(selection, each)).map(({ source }) => source)
   }, [initial, sources, selection, reading])
-  // Selected services with no data to back up are passed separately, so the preview and result still list them.
+  // Pass services that have no data to back up separately, so that the preview and the result still list them.
   const reportedServices = useMemo(() => {
     if (selection.kind !== 'services') return []
     const servicesWithData = new Set(
@@ -125,7 +125,7 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
     )
     return selection.names.filter((name) => !servicesWithData.has(name))
   }, [selection, reading])
-  // A backup of services uses a fixed list of sources, so wait until every node has reported its volumes.
+  // Backing up services requires the full list of their volumes, so wait until every node has responded.
   const areSourcesLoaded =
     selection.kind === 'sources' ||
     reading?.ended === true ||

@@ -95,7 +95,7 @@ export function ClusterPage() {
   )
 }
 
-// Warns that Docker still gives joining managers an outdated address after a restore, and offers to update it.
+// Warns if Docker still sends new managers to the address that a manager had before a restore, and offers a fix.
 
 function OldAddressNotice({
   old: { nodeId, name, told: recordedAddress, now: currentAddress },

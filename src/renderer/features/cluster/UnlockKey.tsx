@@ -19,7 +19,7 @@ export interface UnlockKeyProps {
   readonly onClose: () => void
   /** If true, the user must confirm that the key is stored before closing. */
   readonly isNew?: boolean
-  /** The ID of the setup wizard run that created the swarm. Its saved key is used if no manager returns the key. */
+  /** The setup wizard run that created the swarm. If no manager returns the key, the key saved by the wizard is shown. */
   readonly setupId?: string
 }
 
@@ -159,7 +159,7 @@ async function readKey(
   }
 }
 
-/** Returns an empty string on failure, because the manager's error is the more useful one to show. */
+/** Reads the key saved by the setup wizard. Returns an empty string on failure, so that the manager's error is shown. */
 async function readSetupKey(client: Client, setupId: string, signal: AbortSignal): Promise<string> {
   try {
     return (await client.setup.unlockKey({ id: setupId }, { signal })).key

@@ -17,7 +17,7 @@ export interface CertificateRow {
 }
 
 const DAY_SECONDS = 86_400
-/** Nodes renew their certificates automatically at 50% to 80% of the lifetime. */
+/** Thresholds for an overdue renewal. Nodes normally renew a certificate after 50% to 80% of its lifetime. */
 const OVERDUE_SECONDS = 14 * DAY_SECONDS
 const OVERDUE_FRACTION = 0.2
 

@@ -99,7 +99,7 @@ function SecretPromptQueue({ connectionIds, onDone }: SecretPromptQueueProps) {
   return <ConnectionPromptDialog key={id} kind="secret" connectionId={id} onClose={() => onDone(id)} />
 }
 
-/** Prompts for the input that a failed connection needs, and closes once it is no longer needed. */
+/** Prompts for the input that a failed connection needs. Closes when that input is no longer needed. */
 function ConnectionPromptDialog({ kind, connectionId, onClose }: ConnectionPromptDialogProps) {
   const { list } = useConnections()
   const saved = list?.find((each) => each.connection.id === connectionId)

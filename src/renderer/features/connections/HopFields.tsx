@@ -54,7 +54,7 @@ export function HopFields({
     const [, user, rest] = /^([^\s@:/\\]+)@(\S+)$/.exec(host) ?? []
     set(user === undefined || rest === undefined ? { host } : { user, host: rest })
   }
-  /** Never changes the username or jump hosts on blur, because that could shift the layout during a click. */
+  /** Splits the address on blur, unless that changes the username or jump hosts, which could shift the layout mid-click. */
   const onHostBlur = () => {
     const parsed = expandHop(hop)
     if (parsed.hop !== hop && parsed.hop.user === hop.user && parsed.jump.length === 0) onChange(parsed.hop)

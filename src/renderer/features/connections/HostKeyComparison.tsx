@@ -30,7 +30,7 @@ const idOf = ({ key }: KeyToCompare): string => `${key.host} ${key.port} ${key.f
 
 export function useKeyComparison(keys: readonly KeyToCompare[]): KeyComparison {
   const [pasted, paste] = useState('')
-  // Tracked per key, so that the checkbox does not cover keys that appear later.
+  // Store the confirmation per host key, so that a key that appears later is not trusted automatically.
   const [compared, setCompared] = useState<ReadonlySet<string>>(new Set())
   const matches = ({ key }: KeyToCompare): boolean =>
     compareFingerprint(key.fingerprint, key.keyType, pasted).outcome === 'agrees'

@@ -122,7 +122,7 @@ export function expandTlsAddress({
   return { tlsHost: parsed.host, tlsPort: parsed.port === null ? tlsPort : String(parsed.port) }
 }
 
-/** Expands all address fields, as if the user had tabbed through them. */
+/** Splits combined addresses, such as `root@host:2222`, into separate fields throughout the form. */
 export function expandForm(form: ConnectionForm): ConnectionForm {
   if (form.kind === 'tls') return { ...form, ...expandTlsAddress(form) }
   if (form.kind !== 'ssh') return form

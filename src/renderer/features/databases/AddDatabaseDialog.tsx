@@ -85,7 +85,7 @@ function AddDatabaseDialog({ app, engine, control }: AddDatabaseDialogProps) {
   const prefix = values.prefix ?? findFreeName(engines[engine].prefix, engine.toUpperCase(), '_', isTaken)
   const freeBytesByNode = useFreeDisk()
   const candidates = sortNodesByFreeSpace(nodes, freeBytesByNode)
-  // Freeze the default once all nodes have metrics, so that it does not change while the user edits the form.
+  // Stop updating the default node once all nodes have metrics, so that it does not change while the user edits the form.
   const [defaultNodeId, setDefaultNodeId] = useState<string | undefined>()
   if (
     defaultNodeId === undefined &&

@@ -26,7 +26,7 @@ import classes from './Databases.module.css'
 export interface DatabaseBackups {
   /** Null if the database is not listed. Undefined while loading. */
   readonly data: DataWithBackups | null | undefined
-  /** The database's backup rule, or null if it has none. Undefined while loading or if excluded from backups. */
+  /** The database's backup rule, or null if it has none. Undefined while loading or if backups exclude the database. */
   readonly rule: AutomationRule | null | undefined
   readonly error: AppErrorData | null
 }

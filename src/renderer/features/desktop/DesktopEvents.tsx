@@ -76,7 +76,7 @@ function useMenuCommands(): (command: EventOf<'menu'>['command']) => void {
   const navigate = useNavigate()
   const setup = useStartSetup()
   const host = useActiveHost()
-  // Null while the window waits for an always-on host: no pages or dialogs are mounted then.
+  // Null while the window is connecting to an always-on host, because no pages or dialogs are mounted yet.
   const dialogs = useContext(ConnectionDialogsContext)
   return (command) => {
     if (dialogs === null) {

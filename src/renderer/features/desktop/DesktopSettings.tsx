@@ -19,7 +19,7 @@ const settingsQuery = (client: DesktopClient) =>
   queryOptions({
     queryKey: ['desktopSettings'],
     queryFn: ({ signal }) => client.settings(undefined, { signal }),
-    // The login item can also be changed in the system settings or in another window.
+    // The user can also turn starting at login on or off in the system settings or in another window.
     refetchOnWindowFocus: 'always',
   })
 

@@ -32,7 +32,10 @@ export function openPortDialog(options: OpenPortOptions): void {
   ))
 }
 
-/** Asks the user to switch to this computer if the always-on host is shown, because ports forwarded there are unreachable. */
+/**
+ * If the window shows the always-on host, asks the user to switch to this computer first. Otherwise the port
+ * would open on that host, where the user cannot reach it.
+ */
 function LocalOnlyPortForm(props: OpenPortOptions & { readonly onClose: () => void }) {
   const host = useActiveHost()
   const switchHost = useSwitchHost()

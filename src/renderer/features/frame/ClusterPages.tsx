@@ -42,7 +42,7 @@ function Pages({ store }: { readonly store: ClusterStore }) {
   const scope = pathname === address.stacks(connection.id) ? null : 'of your stacks'
   const isConnected = wire.state === 'open' && state.link.state === 'connected'
   if (!canOpenPage(connection, pathname)) return <StackAccessDenied connection={connection} />
-  // Swarm state errors replace the page. Other errors may be temporary, so the page stays and is marked as stale.
+  // A `swarm.*` error replaces the page. Other errors may be temporary, so a loaded page stays and is marked as stale.
   if (problem !== null && isConnected && (!synced || problem.code.startsWith('swarm.'))) {
     return <ClusterProblem problem={problem} connection={connection} onRetry={() => store.restart()} />
   }

@@ -1,4 +1,4 @@
-// Shown if Docker is connected but has no usable cluster: it is a worker, not in a swarm, locked or without quorum.
+// Shown if Docker responds, but the node is a worker, is not in a swarm, is locked or has lost quorum.
 import { Button } from '@mantine/core'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { Connection } from '../../../shared/model/connection.ts'

@@ -6,7 +6,7 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { appInfoQuery } from '../../api/queries.ts'
 import { Banner } from './Banner.tsx'
 
-/** Stores the dismissal for this session, because the backend keeps reporting the deleted passwords until it exits. */
+/** Remembers that the user dismissed the banner, because the backend reports the deleted passwords until it restarts. */
 const DISMISSED_KEY = 'swarmdeck.deletedPasswords'
 
 export function DeletedPasswordsBanner() {

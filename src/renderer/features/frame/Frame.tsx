@@ -162,7 +162,7 @@ function selectorOf(element: Element): string | null {
   return link ? `a[href="${CSS.escape(link)}"]` : null
 }
 
-/** Focuses the content in code. A plain `#content` link would conflict with hash routing. */
+/** Focuses the content programmatically. A plain `#content` link would conflict with hash routing. */
 function focusContent(event: { preventDefault(): void }): void {
   event.preventDefault()
   document.querySelector<HTMLElement>('#content > [tabindex]')?.focus()

@@ -11,7 +11,7 @@ import { getImagesToCheck } from './imageLabels.ts'
 /** Refresh rarely, because Docker recalculates disk usage on every request. */
 const REFRESH_INTERVAL_MS = 5 * 60_000
 
-/** @param sizes also measure volumes. This is slow, so it turns off automatic refresh. */
+/** @param sizes if true, also measures volume sizes and disables automatic refresh, because measuring is slow */
 export function useImages(connectionId: string, sizes = false): NodeScan<ImageInventory> {
   const read = useCallback(
     (client: Client, signal: AbortSignal) => client.images.read({ connectionId, sizes }, { signal }),

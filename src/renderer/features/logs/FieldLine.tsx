@@ -42,7 +42,7 @@ export function ColumnHeaders({ columns, stamps, withDate }: ColumnHeadersProps)
   )
 }
 
-/** The message, followed by its cause unless a column already shows it. */
+/** Returns the line's message, and appends the error cause if no column shows it. */
 export function summaryOf({ message, cause, fields }: LineFields, columns: readonly LogColumn[]): string {
   const isShown = cause === null || columns.some(({ name }) => fields.get(name) === cause)
   return [message ?? '', ...(isShown ? [] : [cause])].filter((part) => part !== '').join(': ')

@@ -16,7 +16,7 @@ export interface LogHistogramProps {
   readonly isHit: ((line: DisplayLine) => boolean) | null
   /** The selected time range, or null for all lines. */
   readonly span: Span | null
-  /** The time that the user last jumped to, or null after moving away from it. */
+  /** The time that the user last jumped to. Null once the user has moved elsewhere in the log. */
   readonly moment: number | null
   readonly onSpan: (span: Span | null) => void
   readonly onMoment: (ms: number) => void

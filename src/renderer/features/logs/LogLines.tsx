@@ -83,14 +83,15 @@ export function LogLines(props: LogLinesProps) {
     getScrollElement: () => viewport.current,
     estimateSize: (index) => (days.has(index) ? LINE_HEIGHT_PX + DAY_HEADER_HEIGHT_PX : LINE_HEIGHT_PX),
     overscan: following ? 4 : 20,
-    // A new callback tells the virtualizer that the rows changed. Stable keys only matter for measured heights.
+    // Recreate the callback to tell the virtualizer that the rows changed. Line keys are needed only if row heights
+    // are measured.
     getItemKey: useCallback(
       (index: number) => (isMeasured ? (rows[index]?.line.key ?? index) : index),
       [rows, isMeasured],
     ),
     rangeExtractor: useCallback(
       (range: Rows) => {
-        // The list is about to scroll to the new end, so render that range right away.
+        // In follow mode, the list is about to scroll to the bottom, so render the last rows now.
         const rowsToEnd =
           following && lastScrolledRows.current !== rows ? range.count - 1 - range.endIndex : 0
         const shown = defaultRangeExtractor({
@@ -170,7 +171,7 @@ export function LogLines(props: LogLinesProps) {
   const onCopy = (event: ClipboardEvent) => {
     const selection = document.getSelection()
     if (content.current === null || selection === null || selection.isCollapsed) return
-    // Use the browser's default for a selection within one line's details.
+    // Let the browser handle copying if the selection is inside the details of a single line.
     const details = detailsAt(selection.anchorNode)
     if (details !== null && details === detailsAt(selection.focusNode)) return
     const text = getClipboardText(selection.getRangeAt(0), content.current, rows.length, (index) => {

@@ -484,7 +484,7 @@ function NoLines({ stream, name, isHistorySearch, isRange, onAll }: NoLinesProps
   )
 }
 
-/** `14 of 5,170 lines: only Error, 14:12:01 to 14:15:30`. */
+/** Summarizes the active filters, for example `14 of 5,170 lines: only Error, 14:12:01 to 14:15:30`. */
 function filterText(
   shown: number,
   all: number,
@@ -501,7 +501,7 @@ function filterText(
   return `${formatCount(shown)} of ${formatPlural(all, 'line')}${parts.length === 0 ? '' : `: ${parts.join(', ')}`}`
 }
 
-/** The key of the first line of this row's stack trace. */
+/** Finds the stack trace that contains a row, and returns the key of the trace's first line. */
 function findTraceStartKey(
   rows: readonly {
     readonly line: { readonly key: number; readonly taskId: string; readonly frame: boolean }

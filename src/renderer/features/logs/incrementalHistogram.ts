@@ -15,7 +15,7 @@ export interface HistogramBin {
 
 type IsHit = ((line: DisplayLine) => boolean) | null
 
-/** Processes only new lines while the search is unchanged. */
+/** Counts only newly added lines, unless the search has changed. */
 export class IncrementalHistogram {
   #lines: readonly DisplayLine[] = []
   #isHit: IsHit = null

@@ -4,7 +4,7 @@ import type { DisplayLine } from './logBuffer.ts'
 export interface LineFields {
   /** Null if the line has no message field. */
   readonly message: string | null
-  /** The cause of an error or warning, if a field has it and the message does not repeat it. */
+  /** The cause of an error or warning, taken from the line's fields. Null if absent or already in the message. */
   readonly cause: string | null
   /** Nested keys are flattened, as in `user.id`. Excludes the time and level, which have dedicated columns. */
   readonly fields: ReadonlyMap<string, string>
@@ -51,7 +51,7 @@ export function fieldsOf(line: DisplayLine): LineFields | null {
 
 const signatureCache = new WeakMap<DisplayLine, string>()
 
-/** Identifies repeats of an error or warning, ignoring varying fields such as the time. Null for other levels. */
+/** Returns a key for detecting repeated errors and warnings. It ignores fields such as the time. Null for other levels. */
 export function getErrorSignature(line: DisplayLine): string | null {
   if (!isErrorOrWarning(line)) return null
   const cached = signatureCache.get(line)

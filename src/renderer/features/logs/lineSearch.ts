@@ -12,9 +12,9 @@ export interface SearchResults {
 }
 
 export interface Searcher {
-  /** Only one task may run at a time. */
+  /** Only one search may run at a time. */
   search(task: SearchTask, onMessage: (message: SearchMessage) => void): void
-  /** Also interrupts a running task. */
+  /** Terminates the worker, even during a search. */
   end(): void
 }
 

@@ -169,7 +169,7 @@ function createNewLineFilter(positions: ReadonlyMap<string, ReadPosition>): (lin
 /** When resuming, ignore tasks whose last line is this far behind the newest line. They have probably stopped. */
 const MAX_CLOCK_SKEW_MS = 300_000
 
-/** Returns the oldest read position that is within the maximum clock skew. */
+/** Returns the time to resume from: the oldest read position within MAX_CLOCK_SKEW_MS of the newest line. */
 function getResumeTime(positions: ReadonlyMap<string, ReadPosition>, newest: DisplayLine): string {
   const bound = new Date(newest.ms - MAX_CLOCK_SKEW_MS).toISOString()
   const oldest = [...positions.values()]

@@ -56,7 +56,7 @@ export function selectLevel(
 export const logView = (lines: readonly DisplayLine[], filter: LogFilter): LogView =>
   new IncrementalView().update(lines, filter)
 
-/** Processes only new lines while the filter is unchanged. */
+/** Filters only newly added lines, unless the filter has changed. */
 export class IncrementalView {
   #lines: readonly DisplayLine[] = []
   #filter: LogFilter | null = null
@@ -64,7 +64,7 @@ export class IncrementalView {
   #hits: number[] = []
   /** The number of lines, including folded lines. */
   #count = 0
-  /** The key of the first line in the current run of repeats. */
+  /** The key of the first line in the current sequence of repeated lines. */
   #run = -1
   /** The current stack trace of each task. Lines from different tasks are interleaved. */
   #traces = new Map<string, { head: number; frames: number; row: number; hidden: boolean }>()
@@ -207,7 +207,7 @@ export function splitHits(text: string, hits: Hits): readonly LinePart[] {
   return parts
 }
 
-/** Splits a field value at the strings that the search matched in the raw line, for highlighting. */
+/** Splits a field value at each occurrence of `matchedTexts`, so that search matches can be highlighted. */
 export function splitTexts(text: string, matchedTexts: ReadonlySet<string>): readonly LinePart[] {
   const hits: number[] = []
   for (let offset = 0; matchedTexts.size > 0 && offset < text.length;) {

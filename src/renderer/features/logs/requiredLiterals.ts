@@ -2,7 +2,7 @@
 import { RegExpParser, type AST } from '@eslint-community/regexpp'
 import type { LogSearch } from './searchHits.ts'
 
-/** With more literals, filtering on the node is slower than downloading the lines. */
+/** With more literals than this, filtering on the node is slower than downloading the lines. */
 const MAX_LITERALS = 20
 
 /** Every line that matches the search contains at least one of the returned strings. Empty if none can be derived. */
@@ -37,7 +37,7 @@ function fromAlternative({ elements }: AST.Alternative, matchCase: boolean): rea
   }
   for (const element of elements) {
     if (element.type === 'Character') run += String.fromCodePoint(element.value)
-    // Assertions have zero width, so they do not end a run of characters.
+    // Assertions such as `\b` match no characters, so they do not interrupt a literal.
     else if (element.type !== 'Assertion') {
       endRun()
       choices.push(fromElement(element, matchCase))

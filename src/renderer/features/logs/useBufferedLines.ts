@@ -1,4 +1,4 @@
-// Takes snapshots of the log buffer for rendering. Updates are throttled by render time and stop while paused.
+// Takes snapshots of the log buffer for rendering. Slower renders get fewer updates, and a paused log gets none.
 import { startTransition, useEffect, useRef, useState } from 'react'
 import type { LogBuffer, DisplayLine } from './logBuffer.ts'
 
@@ -17,7 +17,7 @@ interface Snapshot extends BufferedLines {
 }
 const EMPTY: BufferedLines = { lines: [], waiting: 0, isFlood: false }
 
-/** After a render, wait this multiple of its duration to keep the UI responsive. */
+/** The pause after a render is this many times as long as the render, which keeps the UI responsive. */
 const IDLE_FACTOR = 3
 /** If this many lines arrive between renders, rendering is throttled to once per FLOOD_INTERVAL_MS. */
 const FLOOD_LINES = 200
@@ -52,7 +52,7 @@ export function useBufferedLines(buffer: LogBuffer, paused: boolean): BufferedLi
       renderedCount = countReceived()
       if (!isFlood) return show()
       startTransition(show)
-      // Render again later to detect the end of the flood.
+      // Schedule another render, so that `isFlood` is reset even if no more lines arrive.
       scheduleDraw()
     }
     const scheduleDraw = () => {

@@ -21,7 +21,7 @@ function startSearcher(): Searcher {
 }
 
 export interface LineSearchState extends SearchResults {
-  /** If set, the matches are those of the last valid pattern. */
+  /** Set if the pattern is invalid. The results then come from the last valid pattern. */
   readonly patternError: PatternError | null
 }
 

@@ -103,7 +103,7 @@ function Charts({
   const backgroundOwner = useBackgroundJobOwner()
   const [zooms, setZooms] = useState<readonly Span[]>([])
   const [lines] = useMetricsLines(subject.kind)
-  // A large swarm has no per-task history.
+  // Swarmdeck does not record per-task metrics for large swarms.
   const hasBreakdown = [...history.cpu, ...history.memory].some((series) => series.name !== '')
   const isSum = (lines === 'sum' || !hasBreakdown) && line === undefined
   const isByNode = lines === 'node' && hasBreakdown && line === undefined
@@ -202,7 +202,7 @@ function Charts({
               marks={marks}
               // All charts have the same markers, so only the first chart's markers are keyboard-focusable.
               hasMarkStops={index === 0}
-              // Recent restarts come from Swarm, so they are known even if Swarmdeck was not running.
+              // Show no recording gaps on the restarts chart, because Swarm tracks recent restarts even while Swarmdeck is closed.
               gaps={chart.id === 'restarts' ? none : gaps}
               cursor={cursor}
               onCursor={setCursor}

@@ -48,7 +48,7 @@ export function filterToSeries(history: MetricsHistory, name: string): MetricsHi
   return { ...history, cpu: pick(history.cpu), memory: pick(history.memory), disk: [], network: [] }
 }
 
-/** The line limit per chart. Beyond it, the smaller series are combined into a min-max band. */
+/** The maximum number of lines per chart. If there are more series, the smallest are combined into a min-max band. */
 const MAX_LINES = 6
 
 export function chartViews(input: ChartsInput): readonly ChartView[] {
@@ -188,7 +188,7 @@ function boundsOf(
 
 type Series = MetricsHistory['cpu'][number]
 
-/** The total in the given color, or the breakdown with one color per series. */
+/** Returns one line in `color` for the total if `isSum` is true, and otherwise a different color for each series. */
 function linesOf(all: readonly Series[], isSum: boolean, color: Role, bySlot = false): ChartSeries {
   const breakdown = all.filter((series) => series.name !== '')
   const total = all.find((series) => series.name === '')?.values ?? null

@@ -22,7 +22,7 @@ export function ForceCheckbox({ force, onChange, label, consequence }: ForceChec
   )
 }
 
-/** Renders the checkbox below the error at first, and with the other fields once it is checked. */
+/** Places the checkbox below the error. If it is checked and the error has cleared, it moves next to the other fields. */
 export function createForceSlots(props: ForceCheckboxProps): {
   readonly inForm: (error: AppErrorData | null) => ReactNode
   readonly afterError: (error: AppErrorData) => ReactNode

@@ -55,7 +55,7 @@ it('ignores drains that the user stopped, other nodes and backups', async () => 
     id: 'o3',
     action: { kind: 'swarm.backup', node: 'node3', consent: false },
   })
-  // Updates arrive in order. Once this marker operation has come and gone, all earlier updates have been processed.
+  // Show and hide a notice for another operation. Updates arrive in order, so this waits for all earlier updates.
   view.emitOperation({ ...interrupted, id: 'o4' })
   expect(await screen.findByText(/Swarmdeck quit/)).toBeVisible()
   view.emitOperation({ ...interrupted, id: 'o4', error: null })

@@ -66,7 +66,7 @@ function open(
 ) {
   const run = vi.fn((asked: ActionRequest) => Promise.resolve(asked))
   const previewMock = vi.fn(async ({ action }: ActionRequest) => respond(action))
-  // A partial client makes clear that the dialogs call only these methods.
+  // The fake client implements only the methods that the dialogs call.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   const client = {
     connections: { watch: () => openStream([{ connection: connection(), glance: summary }]) },

@@ -16,7 +16,7 @@ export interface LabelEdit {
 export function useLabelEdit(liveLabels: Labels): LabelEdit {
   const [edit, setEdit] = useState<Pick<LabelEdit, 'pairs' | 'from'> | null>(null)
   const [previousLabels, setPreviousLabels] = useState(liveLabels)
-  // Check only when the live labels change, because a half-typed row can match them by coincidence.
+  // Check only when the node's labels change. Otherwise a half-typed row that matched them would discard the draft.
   if (!sameLabels(previousLabels, liveLabels)) {
     setPreviousLabels(liveLabels)
     if (edit !== null && includesEdit(edit.from, labelsOf(edit.pairs), liveLabels)) setEdit(null)

@@ -37,7 +37,7 @@ async function* neverYields(): AsyncIterable<never> {
 
 function show(shown: Operation, detach: () => Promise<unknown> = () => Promise.resolve({})) {
   const stop = vi.fn(detach)
-  // A partial client shows that the list calls only these methods.
+  // The fake client implements only the methods that the list calls.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   const client = {
     connections: { watch: neverYields },

@@ -75,7 +75,7 @@ function Tray({ operations }: { readonly operations: readonly Operation[] }) {
 interface StripItemProps {
   readonly operation: Operation
   readonly now: number
-  /** True if the tray is collapsed. The Open and Undo buttons appear only then, because the expanded list has its own. */
+  /** If true, shows the Open and Undo buttons. The expanded list has its own buttons. */
   readonly isCollapsed: boolean
   /** Expands the list, which shows the error details. */
   readonly onOpen: () => void

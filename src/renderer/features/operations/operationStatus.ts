@@ -20,7 +20,6 @@ export const operationStatus = ({
   action,
 }: Pick<Operation, 'state'> & Partial<Pick<Operation, 'error' | 'action'>>): LabeledStatus => {
   if (wasInterrupted({ error })) return { status: 'hold', word: 'Interrupted' }
-  // A backup only creates a file, so nothing in the cluster converges.
   if (state === 'converged' && action?.kind === 'swarm.backup') return { status: 'ok', word: 'Done' }
   return statuses[state]
 }

@@ -14,7 +14,7 @@ import { nodeTiles } from './nodeTiles.ts'
 import { QuorumTile } from './QuorumTile.tsx'
 import classes from './Overview.module.css'
 
-/** Fills an 8 × 5 grid, minus two cells for the quorum tile. Larger clusters show only TRUNCATED_TILES nodes. */
+/** An 8 × 5 grid fits this many nodes next to the two-cell quorum tile. Larger clusters show TRUNCATED_TILES nodes. */
 const MAX_TILES = 38
 const TRUNCATED_TILES = 18
 

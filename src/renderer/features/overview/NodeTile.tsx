@@ -23,7 +23,7 @@ export interface NodeTileProps {
   readonly taskHref: (task: Task) => string | undefined
 }
 
-/** Rerenders only if the node or its tasks change. A new `taskHref` function does not affect the output. */
+/** Rerenders only if the node or its tasks change. Changes to `taskHref` are ignored. */
 export const NodeTile = memo(TileContent, (before, after) => {
   return (
     before.node === after.node &&

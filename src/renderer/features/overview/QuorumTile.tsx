@@ -54,7 +54,7 @@ export function QuorumTile({ quorum, nodes }: QuorumTileProps) {
   )
 }
 
-/** One segment per manager, with a marker after the last one that the quorum needs. */
+/** One segment per manager, with a marker at the number of managers required for quorum. */
 function QuorumBar({ quorum: { managers, reachable, needed } }: Pick<QuorumTileProps, 'quorum'>) {
   return (
     <div className={classes.quorumBar} aria-hidden="true">

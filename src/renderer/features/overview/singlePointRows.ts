@@ -1,4 +1,4 @@
-// Rows for the single points of failure. Services that only lack a second replica share one row.
+// Rows for the single points of failure. Services whose only risk is having one replica share a row.
 import type { FailureCause, SinglePoint } from '../../../shared/model/nodeFailure.ts'
 import { formatList } from '../../ui/format.ts'
 import type { Status } from '../../ui/status.ts'

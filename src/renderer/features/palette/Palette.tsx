@@ -111,7 +111,7 @@ function Entries({ query, connectionId, focused }: EntriesProps) {
   )
 }
 
-/** Selects the first result after each render, so that Enter works. Spotlight's own selection happens too early. */
+/** Selects the first result after each render, so that Enter works. Mantine's Spotlight selects it too early. */
 function useFirstSelected(query: string): void {
   const last = useRef(query)
   useLayoutEffect(() => {

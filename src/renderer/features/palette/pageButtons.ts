@@ -97,7 +97,7 @@ export const pageButtons: readonly PageButton[] = [
 
 const BUTTON_TIMEOUT_MS = 10_000
 
-/** Clicks a button once its page has rendered. A disabled button is focused, which shows why it is disabled. */
+/** Clicks a button once its page has rendered. If the button is disabled, focuses it to show the reason. */
 export function pressWhenShown(page: string, name: string): void {
   const deadline = Date.now() + BUTTON_TIMEOUT_MS
   const poll = (): void => {

@@ -156,7 +156,7 @@ const toSearchItem = <T>(value: T, label: string, traits: readonly string[] = []
   value,
   label,
   name: label.toLowerCase(),
-  // Strip the prefix, so that `add node` does not match the word "address".
+  // Remove the leading word "address", which the query `add node` would otherwise match.
   keywords: traits
     .join('\n')
     .toLowerCase()
@@ -364,7 +364,7 @@ function addActionEntries(state: PaletteClusterState, words: readonly string[], 
   const { id: connectionId, name: note } = connection
   const isReadOnly = connection.readOnly || problem !== null
   const add = (label: string, effect: PaletteEffect, { rest, distance }: VerbMatch, key?: string): void => {
-    // A verb with a target is unambiguous. A lone verb prefix ranks lower, because it may be the start of a name.
+    // If the query is only the start of a verb, rank the action lower, because the user may be typing an object's name.
     const isMatch = rest.length > 0 || label.toLowerCase().startsWith(`${words[0] ?? ''} `)
     const entry = {
       id: `${label} ${connectionId}`,

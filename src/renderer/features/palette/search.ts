@@ -74,7 +74,8 @@ function startsSegment(name: string, word: string): boolean {
 }
 
 /**
- * Allows one extra, missing or wrong letter, or two swapped letters. Three-letter words may only miss a letter.
+ * Allows one extra, missing or wrong letter, or two swapped letters. If `word` has three letters, only a
+ * missing letter is allowed.
  * Words with digits never match, because `node7` is not a typo of `node8`.
  */
 export function isMistyped(word: string, candidate: string): boolean {

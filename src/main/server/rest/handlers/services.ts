@@ -44,7 +44,7 @@ export const logs: Handler = {
     const { client, param, signal } = request
     const { tail, since, follow, timestamps } = parseQuery(logsQuery, request)
     const connectionId = await resolveConnection(request)
-    // The stream needs an ID. The lookup also rejects an unknown name before any text is sent.
+    // The log stream needs the service's ID. Looking it up also rejects an unknown service before the response starts.
     const { id } = await client.services.get({ connectionId, service: param('service') }, { signal })
     const range = { ...(tail !== undefined && { tail: parseTail(tail) }), ...(since !== '' && { since }) }
     const items = client.logs.read(
@@ -62,7 +62,7 @@ function parseTail(text: string): 'all' | number {
   throw new AppError('input.invalid', 'Enter a whole number or "all".', { field: 'tail' })
 }
 
-/** Notes from Swarmdeck become lines that start with #. */
+/** Formats logs as plain text. Messages from Swarmdeck itself are prefixed with #. */
 async function* formatLogs(items: AsyncIterable<LogItem>, timestamps: boolean): AsyncGenerator<string> {
   for await (const item of items) {
     if (item.kind === 'lines') {

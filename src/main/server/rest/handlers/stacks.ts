@@ -15,7 +15,7 @@ import type { Handler } from '../route.ts'
 const COMPOSE_PATH = 'docker-compose.yml'
 
 const variable = z.union([z.string(), z.number(), z.boolean(), z.null()])
-/** `{TAG: "2"}`, or `["TAG=2"]` as `env` prints them; null values are ignored. */
+/** Accepts an object (`{TAG: "2"}`) or a list (`["TAG=2"]`). Null values are ignored. */
 const variables = z
   .union(
     [z.record(z.string(), variable), z.array(z.string().regex(/^[^=]+=/s))],
@@ -43,7 +43,7 @@ const deployBody = z.object({
   env: variables.default({}),
   /** Referenced files: a map from path to text, or a list of {path, text, encoding}. */
   files: z.union([z.record(z.string(), z.string()), z.array(stackFile)]).default({}),
-  /** As for `docker compose --profile`. If omitted, profiles are unsupported, as in `docker stack deploy`. */
+  /** The Compose profiles to enable. If omitted, `profiles:` is unsupported, as in `docker stack deploy`. */
   profiles: z.array(z.string()).optional(),
   /** The base for relative bind mounts. Defaults to Swarmdeck's working directory. */
   folder: z

@@ -71,7 +71,7 @@ export function NewAppPage() {
   const { plan, isPlanned, planError } = usePlan(found, edits)
   const saveOption = found === null ? null : getSaveDockerfileOption(found, refs, connection.demo)
   const saveDockerfile = saveOption?.disabledReason === null && edits.saveDockerfile === true
-  // If an earlier attempt already committed the Dockerfile, clear the edits that it contains.
+  // If an earlier attempt committed the Dockerfile, clear the form edits that are now part of that file.
   if (found?.plan.type === 'dockerfile' && edits.saveDockerfile === true) setEdits(withoutDockerfile(edits))
 
   const traefik = services.find(({ image }) => isTraefik(image))

@@ -47,7 +47,7 @@ interface Settings {
   readonly publishedPort: number | string
   /** The build node's ID. If empty, a node is chosen automatically. */
   readonly buildOn: string
-  /** An external registry. If null, the swarm's registry is used, with copying over SSH as the fallback. */
+  /** An external registry. If null, the image goes to the swarm's registry, or is copied over SSH as a fallback. */
   readonly registry: string | null
   /** Edits to the variables from `.env.example`, by name. Null omits the variable. */
   readonly named: Readonly<Record<string, Variable | null>>

@@ -1,4 +1,4 @@
-// Dialog for creating a preview of a branch or pull request.
+// Dialog for creating a preview environment for a branch or pull request.
 import { Select } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'

@@ -1,4 +1,4 @@
-// Shows a preview's source, when it will be removed, and what it shares with its parent app.
+// Shows a preview environment's source, when it will be removed, and what it shares with its parent app.
 import { useQuery } from '@tanstack/react-query'
 import { Link } from 'react-router'
 import type { ActionInput } from '../../../../shared/actions/index.ts'

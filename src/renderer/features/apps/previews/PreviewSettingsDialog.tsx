@@ -1,4 +1,4 @@
-// Configures which previews are created automatically and what they inherit from the app.
+// Configures which preview environments are created automatically and what they inherit from the app.
 import { Checkbox, Input, MultiSelect, NumberInput, TagsInput, TextInput } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { getProxyNetwork } from '../../../../shared/apps/appAddress.ts'

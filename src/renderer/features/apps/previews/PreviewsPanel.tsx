@@ -1,4 +1,4 @@
-// Lists an app's running, building and pending previews.
+// Lists an app's running, building and pending preview environments.
 import { ActionIcon, Button, Menu } from '@mantine/core'
 import { IconDots } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
@@ -39,7 +39,7 @@ interface PreviewsPanelProps {
   readonly service: Service
 }
 
-/** If the app is itself a preview, shows its details instead. */
+/** Lists the app's preview environments. If the app is itself a preview environment, shows its details instead. */
 export const PreviewsPanel = ({ app, service }: PreviewsPanelProps) =>
   app.preview === undefined ? (
     <Previews app={app} service={service} />
@@ -67,7 +67,7 @@ function Previews({ app, service }: PreviewsPanelProps) {
   })
   const builds = useAppBuilds()
   const wasBuilt = (name: string): boolean => builds.some((each) => each.app === name)
-  // The latest operation for each target, excluding previews whose service already exists.
+  // The latest operation by target name. Used to list preview environments that have no service yet.
   const latestOperations = new Map(
     useOperations()
       .filter(

@@ -56,7 +56,7 @@ export const openWebhook = (target: WebhookTarget): void =>
 interface CopyableTextProps {
   readonly text: string
   readonly label: string
-  /** Displayed instead of `text`. */
+  /** Displayed instead of `text`. The copy button still copies `text`. */
   readonly shown?: string
   readonly children?: ReactNode
 }

@@ -40,7 +40,7 @@ export function InitDialog({ connection, control }: InitDialogProps) {
       action={form.data ?? placeholder}
       onTitle={control.setTitle}
       onClose={control.close}
-      // With autolock, the new unlock key must be shown first.
+      // If autolock is on, keep the dialog open to show the new unlock key.
       onAccepted={([accepted]) =>
         form.values.autolock && accepted !== undefined ? setOperation(accepted) : control.close()
       }
@@ -53,7 +53,7 @@ export function InitDialog({ connection, control }: InitDialogProps) {
         description="Other nodes connect to this address. Enter one of this server’s IP addresses or an interface name."
         placeholder="10.0.0.11"
         data={[...available]}
-        // The field is focused and prefilled on open, so the dropdown would needlessly cover the form.
+        // This field is already filled in when the dialog focuses it, so an open dropdown would only cover the form.
         openOnFocus={false}
         {...form.field('advertiseAddr')}
         classNames={{ input: classes.mono ?? '' }}

@@ -41,7 +41,10 @@ export function ManagerList({ connection, managers }: ManagerListProps) {
   )
 }
 
-/** Opens the manager's saved connection. If there is none, edits the current connection to avoid listing the swarm twice. */
+/**
+ * Opens the manager's saved connection. If it has none, offers to point the current connection at the manager,
+ * so that the same swarm is not saved twice.
+ */
 export function ConnectToManagerButton({
   connection,
   manager,

@@ -134,7 +134,7 @@ function Managers({
             id: keyOf(each),
             name: shortNames.get(keyOf(each)) ?? '',
             leader: false,
-            // With quorum, a manager that Swarmdeck cannot check is probably still up.
+            // If the swarm has quorum, assume that managers are up even if Swarmdeck cannot check them.
             reachable: isUp(each) || (quorum && ['unknown', 'loginRefused'].includes(each.state)),
             note: isUp(each) ? 'up' : '?',
           }))}

@@ -97,7 +97,7 @@ describe('a server that is not in a swarm', () => {
     await press('Create a swarm…')
     const field = await screen.findByRole('combobox', { name: /Advertise address/ })
     expect(field).toHaveValue('')
-    // Paste instead of typing. On a slow test runner, a valid prefix would trigger a preview.
+    // Paste the address. If it were typed slowly, the partial text would be valid and trigger a preview.
     await userEvent.click(field)
     await userEvent.paste('http://x')
     expect(await screen.findByText(/Enter an address without spaces or slashes/)).toBeVisible()

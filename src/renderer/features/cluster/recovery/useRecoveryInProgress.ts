@@ -1,5 +1,5 @@
-// During a restore or forced new cluster, Docker may be outside any swarm with its state still on disk. Creating
-// a swarm at that point would erase the state.
+// During a restore or `--force-new-cluster`, the host may briefly be in no swarm while the swarm's data is still
+// on disk. Creating a swarm at that point would erase the data.
 import { useSwarmOperations } from '../useSwarmDetails.ts'
 
 /** Returns the reason to disable other actions, or null if no recovery is running. */

@@ -24,7 +24,7 @@ export interface ConnectRow {
   readonly login: LoginChoice
 }
 
-/** Error codes for a node that responded but could not be logged in to. */
+/** Error codes that mean the node responded but authentication failed. */
 const authErrorCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'ssh.authFailed',
   'ssh.agentMissing',
@@ -89,7 +89,7 @@ function suggestLogin(error: AppErrorData | null, address: string): LoginChoice 
   return error !== null && authErrorCodes.has(error.code) && !needsUserInput(error) ? 'shared' : 'connection'
 }
 
-/** Defaults to the cluster's SSH username with password authentication, for nodes that rejected the cluster's credentials. */
+/** The initial form values for a node that rejected the cluster's credentials: the same SSH user, with a password. */
 export function defaultLogin(connection: Connection | null): HopForm {
   const { endpoint } = connection ?? {}
   return { ...emptyHop(), auth: 'password', user: endpoint?.kind === 'ssh' ? endpoint.user : '' }

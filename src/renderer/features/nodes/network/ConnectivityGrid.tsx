@@ -197,7 +197,7 @@ const Row = memo(
     renderKeyOf(a.cells) === renderKeyOf(b.cells),
 )
 
-/** A filled square means open. Every other state has its own shape. */
+/** Shows a port's state: a filled square if it is open, and a distinct shape for each other state. */
 export function Square({ state }: { readonly state: CellState }) {
   return <span className={classes.square} data-state={state} aria-hidden="true" />
 }

@@ -1,4 +1,4 @@
-// Details for one direction between two nodes: why packets are lost, the blocking rule and the fix.
+// Details for traffic from one node to another: why packets are lost, which firewall rule blocks them, and the fix.
 import { Button, Checkbox } from '@mantine/core'
 import { useMutation } from '@tanstack/react-query'
 import { useState } from 'react'
