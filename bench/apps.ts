@@ -1,5 +1,5 @@
-// Times a deploy from the commit until every node serves the new version, against docker build,
-// docker save | docker load and docker service update. The change is small and the base image is large.
+// Times a deploy from the commit until every node serves the new version. The baseline is `docker build`,
+// `docker save | docker load` and `docker service update`. The change is small and the base image is large.
 import { execFile } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -97,7 +97,7 @@ async function buildBaseImage(onNode1: (...args: string[]) => Promise<string>): 
   )
 }
 
-/** Resolves when every node serves this page. */
+/** Resolves when every node responds with the content in `page`. */
 async function waitUntilServed({ net }: BenchLab, port: number, page: string): Promise<void> {
   await Promise.all(
     nodes.map(async (node) => {

@@ -1,4 +1,5 @@
-// Times the backup of a 1 GB volume over SSH against tar and zstd, with unlimited bandwidth and at 100 Mbit/s.
+// Compares Swarmdeck with tar and zstd at backing up a 1 GB volume over SSH, both with unlimited bandwidth and
+// at 100 Mbit/s.
 // BENCH_BACKUP_MB sets another size for a trial run, which does not replace the recorded results.
 import '../src/main/core/platform/v8MemoryFlags.ts'
 import { execFile, execFileSync } from 'node:child_process'
@@ -18,7 +19,7 @@ const megabytes = Number(process.env['BENCH_BACKUP_MB'] ?? RECORDED_MEGABYTES)
 
 interface Method {
   readonly name: string
-  /** Receives the backup, and is emptied before each run. */
+  /** The backup destination. It is emptied before each run. */
   readonly folder: string
   readonly isApp: boolean
   backUp(): Promise<void>

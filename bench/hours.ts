@@ -54,7 +54,7 @@ export async function bench({ rounds = 8 }: { rounds?: number }): Promise<void> 
     const { id } = await client.connections.openDemo({ nodes: NODE_COUNT, services: SERVICE_COUNT })
     await simulateViewer(client, id, signal)
     const changes = generateChanges(new Dockerode({ socketPath: socket }), signal)
-    // The promise is awaited below. Until then, a rejection would exit the process and leave the demo engine running.
+    // Prevents an unhandled rejection before the await below, which would exit without stopping the demo engine.
     changes.catch(() => {})
     const samples: ResourceUsage[] = []
     await pause(WARM_UP_HOURS * SIMULATED_HOUR_MS)

@@ -18,7 +18,7 @@ const CLUSTER_COUNT = 20
 const NODE_COUNT = 10
 const SERVICE_COUNT = 100
 const large = { nodes: 500, services: 10_000 }
-/** The wait between syncing the last cluster and measuring. */
+/** The delay between the sync of the last cluster and the start of the measurement. */
 const SETTLE_MS = 60_000
 
 interface IdleUsage {

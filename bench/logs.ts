@@ -22,7 +22,7 @@ const LIVE_SECONDS = 20
 const image = 'registry.lab:5000/chatty:1.0'
 const lineFormat = '2026-01-31T10:00:00Z INFO request %d served GET /api/orders/%d status=200 duration=%dms'
 
-/** The page's frames while lines arrive. Times are in milliseconds. */
+/** Frame statistics of the page while log lines arrive. Times are in milliseconds. */
 interface FrameStats {
   readonly count: number
   readonly longest: number
@@ -84,8 +84,9 @@ async function createLoggingService(lab: Lab, name: string, program: string): Pr
 }
 
 /**
- * Sets the node's priority, since a real node would not compete for our CPUs. Linux divides CPU time among
- * sessions (autogroups) first. This command's own session is skipped, because it is also the benchmark's.
+ * Sets the CPU priority of the lab node, because a real node would not compete with the benchmark for CPU.
+ * Linux schedules by session (autogroup) first, so the priority is set per session. The session that runs this
+ * command is skipped, because the benchmark runs in it too.
  */
 const setNodePriority = (lab: Lab, nice: number): Promise<string> =>
   lab.exec(

@@ -36,7 +36,7 @@ export async function bench({ rounds = 12 }: { rounds?: number }): Promise<void>
   const traffic = { bytes: 0 }
   const host = withTrafficCounter(openHost(deps)(sshTo(2), { hops: [] }), traffic)
   try {
-    // Plain containers started one at a time, not service tasks: startup is not being measured.
+    // Container startup is not measured, so plain containers are started one at a time instead of a service.
     const runCommand = `docker run --detach --label ${label} registry.lab:5000/web:1.0 sleep 100000`
     exec(node, 'sh', '-c', `for i in $(seq ${CONTAINER_COUNT}); do ${runCommand}; done`)
     const containers = await listContainers(host, signal)

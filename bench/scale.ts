@@ -16,8 +16,8 @@ import { simulateViewer } from './helpers/simulateViewer.ts'
 import { getResourceUsage } from './helpers/appProcess.ts'
 
 /**
- * SETTLE_MS is the wait after the first sync. The measurement then covers two metrics polls of the largest
- * swarm.
+ * The measurement starts SETTLE_MS after the first sync. MEASURE_MS is long enough to cover two metrics polls
+ * of the largest swarm.
  */
 const SETTLE_MS = 30_000
 const MEASURE_MS = 125_000
@@ -28,7 +28,7 @@ interface Measurement {
   readonly firstSync: number
   readonly firstList: number
   readonly repeatedList: number
-  /** Null without a docker CLI. */
+  /** Null if the Docker CLI is not installed. */
   readonly dockerList: number | null
   /** Percent of one core. */
   readonly idleCpu: number

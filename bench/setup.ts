@@ -61,7 +61,7 @@ export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> 
   }
 }
 
-/** Returns the milliseconds from "Run" to done. The server checks are not timed, because the script has none. */
+/** Returns the setup time in milliseconds. Server checks are excluded, because the baseline script skips them. */
 async function timeSwarmdeck(lab: FreshLab): Promise<number> {
   const app = await testApp({ env: {} })
   try {

@@ -1,4 +1,4 @@
-// Programs for the tests that Debian does not package. They come from conda-forge and are cached outside the repository.
+// Installs test tools that are not packaged by Debian. They come from conda-forge and are cached outside the repository.
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'

@@ -1,5 +1,5 @@
 // `npm run dev [-- --port 7781 --data DIR]`: runs the browser host from source, with the demo swarm. Renderer changes
-// are hot-reloaded. A change in main restarts the host, and the page reconnects.
+// are hot-reloaded. A change to the main process restarts the host, and the page reconnects.
 import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { createServer as createSocketServer } from 'node:net'

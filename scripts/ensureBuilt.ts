@@ -35,7 +35,7 @@ export async function ensureBuilt(): Promise<boolean> {
   })
 }
 
-/** Prints the current bundle and, on a terminal, the elapsed seconds. */
+/** Prints the name of the bundle being built and, on a terminal, the elapsed seconds. */
 function showProgress(): { read: (text: string) => void; end: () => void } {
   const bundles = ['main process', 'preload script', 'user interface']
   const startedAt = Date.now()
@@ -108,7 +108,7 @@ const filesIn = (folder: string, subfolder: string): string[] =>
     .map((entry) => relative(folder, join(entry.parentPath, entry.name)))
     .sort()
 
-/** Concurrent builds would delete each other's output. A lock held by a dead process is removed. */
+/** Holds a lock during `work`, because concurrent builds would delete each other's output. Removes stale locks. */
 async function withBuildLock<T>(work: () => Promise<T>): Promise<T> {
   const folder = join(root, 'node_modules', '.cache')
   const lock = join(folder, 'swarmdeck-build.pid')

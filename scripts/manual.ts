@@ -14,7 +14,7 @@ interface Page {
   readonly html: string
 }
 
-/** Vite generates these files. Both exist in time, because the main bundle is built before the renderer. */
+/** Vite generates these files. Both exist when the manual is rendered, because the renderer is built last. */
 const BUNDLE_LICENSES = ['out/main/licenses.md', 'out/renderer/licenses.md']
 const CONTENT_TYPES: Readonly<Record<string, string>> = {
   '.html': 'text/html; charset=utf-8',

@@ -12,8 +12,8 @@ else {
 }
 
 /**
- * On an old Node.js, `npm ci` warns about every tool that needs a newer one. The tools run on the version in
- * scripts/node, so this removes their `engines` field from the lock file if that version satisfies it.
+ * On an old Node.js, `npm ci` warns about every tool that needs a newer version. The tools actually run on the
+ * Node.js in scripts/node, so this removes each `engines` requirement that it meets from the lock file.
  */
 function dropNeedlessWarnings(file) {
   const before = readFileSync(file, 'utf8')

@@ -34,7 +34,7 @@ try {
   if (takeAll || values.only === 'demo' || values.demo !== undefined)
     failed.push(...(await captureDemo(session, camera, values.demo)))
   if (takeAll || values.only === 'machines') await captureLab(session, camera)
-  // `trouble` is a subset of `machines`, which saves time when working on those pages.
+  // `--only trouble` takes just the failure screenshots, which is faster than `--only machines`.
   if (values.only === 'trouble') await captureFailuresOnly(session, camera)
   if (values.only === 'sizes') await captureSizes(session, camera)
 } finally {

@@ -2,7 +2,7 @@
 // demo engine, and the core tests on a real swarm. A failure does not stop the run. `npm run test:all` runs the rest.
 //   npm test -- --only unit,shell       only these parts: types lint format unit shell lab e2e
 //   npm test -- --grep "drain"          only tests whose name contains this (in unit, shell, lab and e2e)
-//   npm test -- --no-lab                leaves out the tests on a real swarm; without it, a missing lab is an error in CI
+//   npm test -- --no-lab                skips the tests on a real swarm (otherwise a missing lab fails CI)
 import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
 import { needsVirtualDisplay } from '../e2e/electron/display.ts'
@@ -31,7 +31,7 @@ const core = useLab
 // Start the unit tests first, because they take longest. Other parts run while they wait for child processes.
 const unit = prepared.then(() => part('unit', () => vitest('unit', ['node', 'renderer'], { grep })))
 await Promise.all([
-  // Each additional checker repeats much of the work: the default of four takes twice the CPU time.
+  // Use one checker. Checkers repeat each other's work, so the default of four takes twice the CPU time.
   part('types', () => check('typescript/bin/tsc', '--noEmit', '--checkers', '1')),
   part('lint', () => check('oxlint/bin/oxlint', '--type-aware', '--deny-warnings')),
   part('format', () => check('prettier/bin/prettier.cjs', '--check', '--log-level', 'warn', '.')),

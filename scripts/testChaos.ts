@@ -1,5 +1,5 @@
 // `npm run test:chaos`: random actions and failures on a dedicated lab, checking after each step that no data is lost.
-//   npm run test:chaos -- --seed 7 --minutes 10     starts no step after 10 minutes
+//   npm run test:chaos -- --seed 7 --minutes 10     stops starting new steps after 10 minutes
 //   npm run test:chaos -- --seed 7 --steps 12       replays the first 12 steps; with --list, only prints them
 //   --only restore,rule    skips steps of other kinds        --keep-going    continues after a violation
 //   --app FOLDER           tests the build in another checkout

@@ -1,4 +1,5 @@
-// The jobs of the test queue. Each file gets a new lab, which takes seconds, so no file can break the next one.
+// The jobs of the test queue. Each test file gets a new lab, so that it cannot break later files. Starting a lab
+// takes only seconds.
 import { needsVirtualDisplay } from '../e2e/electron/display.ts'
 import { root } from './nodeVersion.mjs'
 import { run as runProgram } from './processes.ts'
@@ -79,7 +80,7 @@ async function runScript(script: string): Promise<Outcome> {
 
 let displayFree: Promise<unknown> = Promise.resolve()
 
-/** Runs jobs one at a time on a real display, because parallel windows would share focus and the clipboard. */
+/** If the display is not virtual, runs jobs one at a time, because windows would share focus and the clipboard. */
 function withDisplay(work: () => Promise<Outcome>): Promise<Outcome> {
   if (needsVirtualDisplay()) return work()
   const outcome = displayFree.then(work, work)

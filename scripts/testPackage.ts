@@ -70,7 +70,10 @@ async function testPackage(): Promise<void> {
   }
 }
 
-/** Returns the executable. It is not built in dist/, so that a build with the tests' fallback Electron is never shipped. */
+/**
+ * Returns the path of the executable. Builds outside dist/, so that a package that contains the test-only
+ * fallback Electron is never shipped.
+ */
 async function buildPackage(runtime: ElectronRuntime): Promise<string> {
   await ensureBuilt()
   process.stdout.write(`Packaging with Electron ${runtime.version} …\n`)
@@ -158,7 +161,7 @@ function waitForDebugger(child: ChildProcessWithoutNullStreams): Promise<string>
   })
 }
 
-/** A window has one RPC session at a time, so this first replaces the page with a file that has no scripts. */
+/** A window allows only one RPC session, so this first ends the app's session by navigating to a static image. */
 async function connectClient(page: Page): Promise<Client> {
   await page.goto('app://swarmdeck/icon.png')
   const preload = await page.evaluateHandle(() => {
@@ -178,7 +181,7 @@ async function connectClient(page: Page): Promise<Client> {
   })
 }
 
-/** Windows has no SIGTERM, and closing the window can keep the app in the tray. */
+/** Quits through DevTools, because Windows has no SIGTERM and closing the window may leave the app in the tray. */
 async function quitApp(child: ChildProcessWithoutNullStreams, browser: Browser): Promise<void> {
   const devTools = await browser.newBrowserCDPSession()
   const exited = once(child, 'exit')

@@ -71,8 +71,8 @@ function checkDocuments(executable: string): void {
 }
 
 /**
- * Checks both layers of the Linux sandbox. Compares against the main process, because inside a container every
- * process already has namespaces and seccomp filters.
+ * Checks both layers of the Linux sandbox: namespaces and seccomp filters. Inside a container every process has
+ * both, so the renderer is compared with the main process.
  */
 async function checkSandbox({ browser }: RunningApp): Promise<void> {
   const devTools = await browser.newBrowserCDPSession()
@@ -102,7 +102,7 @@ async function checkHistoryWorker({ client, connectionId, folders }: RunningApp)
       'The history has no samples.',
     )
   }).toPass({ timeout: WAIT_TIMEOUT_MS })
-  // If the worker does not load, the main process keeps the history in memory. Only the worker creates the database.
+  // The database file proves that the worker loaded. Without the worker, metrics history is kept in memory.
   assert.ok(
     existsSync(join(folders.data, 'swarmdeck.metrics.db')),
     'The history worker did not create its database.',

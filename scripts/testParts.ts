@@ -3,7 +3,7 @@ import { readFileSync, readdirSync } from 'node:fs'
 import { join, relative, sep } from 'node:path'
 import { root } from './nodeVersion.mjs'
 
-/** Lab tests whose part is not named after their folder. The first match wins. */
+/** Assigns lab tests to a part of the test suite if its name differs from their folder. The first match wins. */
 const partsByPrefix: ReadonlyArray<readonly [prefix: string, part: string]> = [
   ['setup/failures', 'failures'],
   ['setup/serverLoss', 'failures'],
@@ -46,7 +46,7 @@ export const isSelected = (file: string, selectors: readonly string[]): boolean 
   selectors.length === 0 ||
   selectors.some((selector) => (/[./]/.test(selector) ? file.includes(selector) : partOf(file) === selector))
 
-/** Searches the source, because loading every file takes longer than running the tagged tests. */
+/** Searches the source text for the tag, because loading every test file would take longer than the tagged tests. */
 export const filesTagged = (tag: string): string[] =>
   testFiles().filter((file) => hasTag(readSource(file), tag))
 

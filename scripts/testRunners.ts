@@ -80,7 +80,7 @@ export async function vitest(
   return requireTests({ output, ...read, counts }, options)
 }
 
-/** The hosts that can run specs on this computer. */
+/** The environments (Electron, Chromium) in which specs can run on this computer. */
 export interface SpecHosts {
   /** Projects of playwright.config.ts. */
   readonly projects: readonly ('electron' | 'browser')[]

@@ -1,7 +1,7 @@
 // `npm run test:templates`: deploys every built-in template with its real images on a one-node lab. The lab has its own
 // engine, so a Docker installation on this machine is not used.
 //   npm run test:templates -- ntfy ghost       only these templates
-//   npm run test:templates -- --image IMAGE    replaces every image with one of the lab's, to test the harness itself
+//   npm run test:templates -- --image IMAGE    replaces every image with a lab image, to test the harness itself
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
@@ -63,7 +63,7 @@ async function findUnreachableRegistries(): Promise<string[]> {
       const response = await fetch(`https://${host}/v2/`, { signal: AbortSignal.timeout(15_000) }).catch(
         () => null,
       )
-      // A registry answers 401 to an anonymous client.
+      // A 401 counts as reachable, because registries return it to anonymous clients.
       return response?.ok === true || response?.status === 401 ? [] : [host]
     }),
   )

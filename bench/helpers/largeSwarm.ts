@@ -66,7 +66,7 @@ export async function startLargeSwarm(options: LargeSwarmOptions): Promise<Large
   }
   try {
     await once(createInterface(engine.stdout!), 'line')
-    // Once the engine responds, its simulation has caught up with the time spent starting.
+    // The demo engine responds only after simulating the time that passed during its startup, so wait for a ping.
     await once(get({ socketPath: socket, path: '/_ping' }), 'response')
     // A real manager would not compete with the browser for CPU.
     if (pages !== undefined && engine.pid !== undefined) lowerPriority(engine.pid)

@@ -1,4 +1,4 @@
-// Runs the browser host apart from the demo engine, so that only the application is measured.
+// Runs the browser host in a separate process from the demo engine, so that only the application is measured.
 // Fork it with comma-separated engine sockets (one per connection, in order) and, optionally, the folder of
 // the built renderer. It sends its address to the parent, then replies to each message with its resource usage.
 import '../../src/main/core/platform/v8MemoryFlags.ts'

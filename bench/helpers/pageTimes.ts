@@ -116,7 +116,7 @@ export interface StepTimes extends Stats {
   readonly first?: number
 }
 
-/** The slow speed is the highest at which a user can still read the rows. */
+/** The slow scroll speed is the limit at which a user can still read the rows. */
 const FAST_SCROLL_PX_PER_SECOND = 4_000
 const SLOW_SCROLL_PX_PER_SECOND = 1_000
 

@@ -1,4 +1,4 @@
-// Tracks the backups that Swarmdeck lists as good: who made each one, whether its file is intact, and what it restores to.
+// Tracks the backups that Swarmdeck lists as good, including their owner, file integrity and restored contents.
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -9,7 +9,7 @@ import { DESTINATION, type Swarmdeck } from './swarmdeck.ts'
 import { type WorkloadName, workloadOf } from './workloads.ts'
 
 export interface Backup {
-  /** The path of its manifest at the destination. */
+  /** The path of the backup's manifest at the destination. */
   readonly path: string
   readonly workload: WorkloadName
   /** The volume name, or the service name for a database dump. */
@@ -22,7 +22,7 @@ export interface Backup {
   readonly writes: ReadonlySet<string> | null
 }
 
-/** Lenient, so that it also reads the responses of older versions. */
+/** The schema is lenient, so that it also parses responses from older Swarmdeck versions. */
 const listing = z.array(
   z.object({
     name: z.string(),

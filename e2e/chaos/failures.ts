@@ -1,4 +1,4 @@
-// The failures that the test injects. Each one stays within the run's own lab and its own Swarmdeck process.
+// The failures that the test injects. They affect only the lab and the Swarmdeck process that this run started.
 import { execFileSync } from 'node:child_process'
 import { rmSync, statfsSync } from 'node:fs'
 import { join } from 'node:path'
@@ -57,7 +57,7 @@ function fillDestination(random: Random): Failure {
       const filler = join(lab.destination, 'filler')
       const { bavail, bsize } = statfsSync(lab.destination)
       const bytes = Math.max(1, bavail * bsize - freeKiB * 1024)
-      // A running backup may take some of the space first. Then dd stops early, with the disk just as full.
+      // dd fails if a running backup takes some of the space first. The disk is full either way, so ignore the error.
       const script = `dd if=/dev/zero of="$1" bs=1M iflag=count_bytes count=${bytes} 2>/dev/null; test -e "$1"`
       execFileSync('sh', ['-c', script, 'sh', filler])
       return { end: async () => rmSync(filler) }

@@ -18,7 +18,7 @@ export interface Violation {
   readonly detail: string
 }
 
-/** One workload during one step. */
+/** The observations of one workload during one step. */
 export interface History {
   readonly workload: WorkloadName
   readonly taskBefore: Task

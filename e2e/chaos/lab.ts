@@ -23,7 +23,7 @@ export interface Location {
 /** A running or paused container of a workload. */
 export interface Task extends Location {
   readonly container: string
-  /** The container's label `revision`, which deploys change. */
+  /** The value of the container's `revision` label. The deploy action changes this label. */
   readonly revision: string
 }
 

@@ -28,7 +28,7 @@ export class StepRunner {
   readonly #lab: Lab
   readonly #swarmdeck: Swarmdeck
   readonly #ledger: BackupLedger
-  /** The state after the last step. A loss is reported once, because the next step starts from this state. */
+  /** The state after the previous step. Each step is compared with this state, so data loss is reported only once. */
   #snapshots: Readonly<Record<WorkloadName, Snapshot>>
 
   constructor(
@@ -106,8 +106,8 @@ export class StepRunner {
   }
 
   /**
-   * Waits until each service accepts writes. A service that does not is reported, then restarted so that its data
-   * can be checked.
+   * Waits until each service accepts writes. If a service times out, reports a violation and restarts the service
+   * so that its data can be checked.
    */
   async #waitForServices(writers: Readonly<Record<WorkloadName, Writer>>): Promise<Violation[]> {
     const found = await Promise.all(

@@ -24,7 +24,7 @@ export interface Action {
   run(context: Context): Promise<ActionResult>
 }
 
-/** What the action asked for, so that the invariants know which changes are allowed. */
+/** Describes the changes that the action requested, so that the invariant checks allow them. */
 export interface ActionResult {
   readonly outcome: Outcome
   readonly backup?: BackupRequest
@@ -32,11 +32,17 @@ export interface ActionResult {
   readonly restored?: Backup
   /** Writes that the action deleted on purpose, as an application would. */
   readonly deletedWrites?: readonly string[]
-  /** Runs after the injected failure ends, before waiting for the services. Returns any false claims by Swarmdeck. */
+  /**
+   * Runs after the injected failure ends and before the test waits for the services. Returns any mismatches
+   * between Swarmdeck's reports and the actual state.
+   */
   finish?(): Promise<string[]>
   /** Runs once the failure is over. Returns the changes that a rule made but should not have. */
   findHarm?(): Promise<string[]>
-  /** Runs after a successful action, once the services are running. Returns any false claims by Swarmdeck. */
+  /**
+   * Runs after a successful action, once the services are running. Returns any mismatches between Swarmdeck's
+   * reports and the actual state.
+   */
   verify?(after: Pick<Context, 'tasks' | 'backups'>): string[] | Promise<string[]>
 }
 
@@ -58,7 +64,7 @@ export interface ActiveFailure {
 }
 
 export interface ScheduledFailure extends Failure {
-  /** Time from the start of the action. Null: the failure is already active when the action starts. */
+  /** The delay from the start of the action to the failure. If null, the failure is injected before the action. */
   readonly delayMs: number | null
   readonly durationMs: number
 }

@@ -1,4 +1,5 @@
-// The Swarmdeck under test: the built browser host of any checkout, as a child process that is driven through REST.
+// Runs the Swarmdeck build under test as a headless child process, and controls it through the REST API. The
+// build can come from any checkout.
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { z } from 'zod'
@@ -45,7 +46,7 @@ export class Swarmdeck {
   }
 
   async start(): Promise<void> {
-    // setpriv makes the kernel end the host if the test itself is killed.
+    // setpriv makes the kernel kill the Swarmdeck process if the test process is killed.
     const headless = join(this.#app, 'out', 'main', 'headless.js')
     const command = ['setpriv', '--pdeathsig=KILL', process.execPath, headless] as const
     this.#host = await startBrowserHost(this.#folders, [], {}, command)
@@ -59,7 +60,7 @@ export class Swarmdeck {
     return readLogFile(this.#folders)
   }
 
-  /** The first start: trusts the lab's hosts, and adds the cluster and the destination. */
+  /** Performs the initial setup: trusts the lab's host keys, then adds the cluster and the backup destination. */
   async install(): Promise<void> {
     const lab = this.#lab
     const ssh = join(this.#folders.home, '.ssh')

@@ -1,5 +1,5 @@
 // The services whose data the test protects, and the shell commands that write and read that data in their containers.
-// A write is one line of text, its id.
+// Each write stores one line of text, which is also the ID of the write.
 export const STACK = 'shop'
 export const SHELL_IMAGE = 'registry.lab:5000/web:1.0'
 

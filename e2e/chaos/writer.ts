@@ -64,7 +64,7 @@ export class Writer {
     // Do not wait for the last response: a paused container never sends it.
     const disconnect = (): void => reader.close()
     this.#stop.signal.addEventListener('abort', disconnect)
-    // Writing to a session that has ended fails, and then no response follows.
+    // Writing to a closed session fails. The error can be ignored, because that write is never acknowledged.
     session.stdin.on('error', () => {})
     session.stderr.resume()
     while (!this.#stop.signal.aborted) {

@@ -9,7 +9,7 @@ import { type Folders, kill, readLogFile, stop } from '../fixtures/host.ts'
 import { needsVirtualDisplay } from './display.ts'
 import { type DesktopSession, electronFlags } from './session.ts'
 
-/** Allows time for the app to restart any services that an operation stopped, which it does before exiting. */
+/** Before exiting, the app restarts any services that an operation stopped. This timeout allows for that. */
 const QUIT_TIMEOUT_MS = 30_000
 
 export interface LaunchOptions {
@@ -112,7 +112,7 @@ export class DesktopApp {
     return existsSync(file) ? readFileSync(file, 'utf8').trimEnd().split('\n') : []
   }
 
-  /** The system clipboard. On a virtual display, another process reads it. */
+  /** Returns the text in the system clipboard. On a virtual display, a separate process reads the clipboard. */
   async clipboardText(): Promise<string> {
     if (!needsVirtualDisplay())
       return await (await this.launch()).evaluate(({ clipboard }) => clipboard.readText())
@@ -123,7 +123,7 @@ export class DesktopApp {
     return content
   }
 
-  /** Quits with SIGTERM, which never shows a dialog. Playwright's `close` could wait for one forever. */
+  /** Quits with SIGTERM, which never shows a dialog. Playwright's `close` could hang on a confirmation dialog. */
   async stop(): Promise<void> {
     if (this.#running !== undefined) await stop(this.#running.process, QUIT_TIMEOUT_MS)
   }
@@ -137,7 +137,7 @@ export class DesktopApp {
     return readLogFile(this.#options.folders) + this.#output
   }
 
-  /** The apps of a session share their compiled code and font cache. That saves a quarter of the CPU time of a start. */
+  /** Shares the code and font caches among all app instances in a session, which cuts startup CPU time by 25%. */
   #shareCodeCache(): void {
     const shared = join(this.session.cacheDir, 'chromium')
     const profile = join(this.#options.folders.data, 'chromium')
@@ -183,8 +183,8 @@ export class DesktopApp {
 }
 
 /**
- * The inspector interrupts whatever the main process is running, and the result can be garbage collected before it is read
- * ("Resulting promise was garbage collected"). Running each function in a task of its own prevents that.
+ * Runs each `app.evaluate` callback in a separate task. Otherwise the inspector interrupts the main process, and
+ * the result can be garbage collected before it is read ("Resulting promise was garbage collected").
  */
 function deferEvaluations(app: ElectronApplication): void {
   const evaluate = app.evaluate.bind(app)

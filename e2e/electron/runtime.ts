@@ -40,7 +40,10 @@ export async function obtainRuntime(): Promise<ElectronRuntime> {
   return { distDir, executable, version }
 }
 
-/** conda-forge has no current Electron package, but its pgAdmin contains an unmodified Electron. Never ship this one. */
+/**
+ * conda-forge has no current Electron package, so this uses the unmodified Electron in its pgAdmin package.
+ * Never ship that binary in a release.
+ */
 async function obtainFallback(): Promise<string> {
   const override = process.env.ELECTRON_OVERRIDE_DIST_PATH
   if (override !== undefined)

@@ -1,5 +1,5 @@
 // Everything that tests and benchmarks need to start Electron with its sandbox on: the runtime, a display and a user.
-// Chromium's sandbox refuses root, and the lab needs root, so root runs Electron as an ordinary user.
+// The lab needs root, but Chromium's sandbox does not work as root, so Electron is started as a non-root user.
 import { type ChildProcessWithoutNullStreams, execFileSync, spawn, spawnSync } from 'node:child_process'
 import { chmodSync, cpSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'

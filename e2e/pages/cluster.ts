@@ -31,7 +31,7 @@ export class Cluster {
   }
 }
 
-/** The window while it shows a cluster. */
+/** Page object for a window that shows a cluster. */
 export class Screen {
   readonly page: Page
   readonly #id: string

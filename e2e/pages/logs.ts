@@ -48,7 +48,7 @@ export class Logs {
     return this.lines.getByText(text, { exact: true })
   }
 
-  /** Selects a preset range. `current` is the label of the selected one. */
+  /** Selects a preset time range. `current` is the label of the range that is selected now. */
   async selectRange(current: string, next: string): Promise<void> {
     await this.pane.getByRole('button', { name: current }).click()
     await this.#page.getByRole('dialog').getByRole('button', { name: next }).click()

@@ -31,7 +31,7 @@ export class SetupPages {
     return this.page.getByRole('listitem', { name, exact: true })
   }
 
-  /** Confirms the host keys of this many unknown servers. */
+  /** Confirms the host keys of `serverCount` unknown servers. */
   async compareKeys(serverCount: number): Promise<void> {
     const first = serverCount === 1 ? /^First connection to / : `First connection to ${serverCount} servers`
     await expect(this.page.getByText(first)).toBeVisible(longTimeout)

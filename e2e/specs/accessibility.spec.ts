@@ -122,7 +122,7 @@ for (const { colorScheme, ...size } of windows) {
       const worker = nodes.rows.filter({ hasText: 'Worker' }).first()
       await worker.getByRole('button', { name: /^Actions on / }).click()
       await page.getByRole('menuitem', { name: action }).click()
-      // The demo has no node connections, so the removal dialog shows an error and offers to force it.
+      // Demo nodes cannot be reached over SSH, so the dialog shows an error and offers forced removal.
       await expect(
         screen.dialog.getByRole('listitem').or(screen.dialog.getByRole('alert')).first(),
       ).toBeVisible()

@@ -47,7 +47,7 @@ function findCoveredControls(): string[] {
   return [...document.querySelectorAll(controls)].flatMap((control) => {
     const isVisible = control.checkVisibility({ opacityProperty: true, visibilityProperty: true })
     if (!isVisible || control.closest('[inert], [aria-hidden=true]') !== null) return []
-    // Focusing a link reveals it if its cell clips it.
+    // A table cell may clip a link. Focusing the link makes it visible.
     if (control instanceof HTMLAnchorElement && control.closest('td') !== null) control.focus()
     control.scrollIntoView({ block: 'center', inline: 'center' })
     const box = [...control.getClientRects()].find(({ width, height }) => width > 3 && height > 3)

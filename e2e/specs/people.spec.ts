@@ -1,4 +1,4 @@
-// A token that is limited to one stack sees only that stack, and its pages send no request that is denied.
+// A user whose token is limited to one stack sees only that stack, and no page sends a forbidden request.
 import { expect, test } from '../fixtures/cluster.ts'
 
 test(

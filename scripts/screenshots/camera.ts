@@ -80,7 +80,7 @@ export async function withWindow<T>(
   }
 }
 
-/** Pages render as responses arrive. This assumes that they have finished after a fixed delay. */
+/** Pages render gradually as responses arrive, so this waits a fixed time for rendering to finish. */
 export async function waitForRender(page: Page): Promise<void> {
   await page.getByRole('main').first().waitFor()
   await page.waitForTimeout(1500)

@@ -118,7 +118,7 @@ async function captureAll(page: Page, camera: Camera, only: string | undefined):
   await page.waitForURL(/\/c\/[^/]+\/overview/)
   const id = /\/c\/([^/]+)/.exec(page.url())?.[1] ?? ''
   await seedActivity(new Screen(page, id))
-  // Keeps a changed form from blocking the reload. It must be the page's first listener.
+  // Stops a form with unsaved changes from blocking the reload. This listener must be registered first.
   await page.addInitScript(() =>
     addEventListener('beforeunload', (event) => event.stopImmediatePropagation()),
   )

@@ -3,7 +3,7 @@ import type { Page } from '@playwright/test'
 import { type Camera, waitForRender } from './camera.ts'
 import { goTo, longWait, type LabContext } from './labContext.ts'
 
-/** Starts on the overview of a server that is not in a swarm. */
+/** The page must already show the overview of a server that is not in a swarm. */
 export async function captureNoSwarm({ page, camera }: LabContext): Promise<void> {
   await page.getByRole('button', { name: 'Create a swarm…' }).waitFor(longWait)
   await waitForRender(page)
@@ -23,7 +23,7 @@ async function cancelDialog(page: Page): Promise<void> {
   await dialog.waitFor({ state: 'hidden' })
 }
 
-/** Captures pages that the demo cannot fill: certificates and details read from the node itself. */
+/** Captures pages for which the demo has no data: certificates, and details read from the node itself. */
 async function captureHostDetails(page: Page, clusterPath: string, camera: Camera): Promise<void> {
   await goTo(page, `${clusterPath}/cluster`)
   await page.getByRole('heading', { name: 'Cluster', exact: true }).waitFor(longWait)
@@ -51,7 +51,10 @@ async function captureHostDetails(page: Page, clusterPath: string, camera: Camer
   await goTo(page, `${clusterPath}/overview`)
 }
 
-/** Starts on the overview of a swarm with three managers. Powers off two, restarts one, then locks the first. */
+/**
+ * The page must already show the overview of a swarm with three managers. Powers off two managers, restarts one
+ * of them, then locks the first manager.
+ */
 export async function captureFailures({ page, machines, camera }: LabContext): Promise<void> {
   await page.getByRole('heading', { name: /running|No services yet/ }).waitFor(longWait)
   const clusterPath = /#(\/c\/[^/]+)/.exec(page.url())?.[1] ?? ''

@@ -26,7 +26,7 @@ export async function ensureNode(
   let tempDir = ''
   try {
     mkdirSync(cache, { recursive: true })
-    // Download to a temporary folder and rename it, so interrupted or concurrent downloads cannot corrupt it.
+    // Download to a temporary folder first, so that an interrupted or concurrent download cannot corrupt the cache.
     tempDir = mkdtempSync(join(cache, 'fetching-'))
     const flags = ['--no-package-lock', '--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=silent']
     const args = ['install', '--prefix', tempDir, ...flags, `${name}@${version}`]

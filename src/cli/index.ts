@@ -36,7 +36,10 @@ else if (command.kind === 'service') {
   }
 }
 
-/** Sets the exit code and resolves to null when the window closes, or to the reason it could not open. */
+/**
+ * When the window closes, sets the exit code and resolves to null. If the window cannot open, resolves to the
+ * reason.
+ */
 async function openWindow(args: readonly string[]): Promise<string | null> {
   const electron = await ensureElectron()
   if (electron === null) return explainMissingElectron()

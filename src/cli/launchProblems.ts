@@ -25,8 +25,8 @@ export function explainLaunchFailure(electron: string, stderr: string): string |
 }
 
 /**
- * Chromium's sandbox needs user namespaces or a setuid root helper. If AppArmor restricts namespaces, a profile
- * for Electron may still allow them, so the only way to find out is to start it.
+ * Chromium's sandbox needs user namespaces or a setuid root helper. If AppArmor restricts namespaces but
+ * has a profile for Electron, this returns false, because only starting Electron shows whether the profile applies.
  * @param root the file system root, which is `/` except in tests
  */
 export function isSandboxBlocked(electron: string, root: string): boolean {

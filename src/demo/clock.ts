@@ -14,7 +14,7 @@ export class Clock {
 
   /**
    * @param now epoch milliseconds
-   * @param speed 2 runs the simulation twice as fast
+   * @param speed a multiplier: 2 runs the simulation twice as fast
    */
   constructor(now: number, speed = 1) {
     this.#now = now

@@ -16,7 +16,7 @@ export interface DemoEngineOptions {
   readonly socketPath?: string
   /** The same seed gives the same swarm. */
   readonly seed?: number
-  /** 2 runs the simulation twice as fast. */
+  /** A multiplier: 2 runs the simulation twice as fast. */
   readonly speed?: number
   /** Whether tasks fail at random. Default: true. */
   readonly life?: boolean

@@ -37,7 +37,7 @@ export function seededRandom(seed: number): Random {
   }
 }
 
-/** The same text gives the same digest, as a registry would. */
+/** Returns a fake image digest that is always the same for the same text. */
 export function digestOf(text: string): string {
   return `sha256:${createHash('sha256').update(text).digest('hex')}`
 }

@@ -93,7 +93,7 @@ export class DemoShell {
     }
   }
 
-  /** Up and down are the only supported escape sequences. */
+  /** Handles an escape sequence. Only the up and down arrow keys are supported. */
   #sequence(key: string): void {
     this.#escape += key
     if (this.#escape.length < 3 || !/[A-Za-z~]/.test(key)) return
@@ -133,7 +133,7 @@ export class DemoShell {
     this.#prompt()
   }
 
-  /** The first argument alternates between commands and separators. */
+  /** The array alternates between commands and separators, as in `['ls', '&&', 'pwd']`. */
   #runScript([line = '', separator, ...rest]: readonly string[], lastCode: number): void {
     const split = shellWords(line)
     const [command = '', ...args] = 'words' in split ? split.words : [line.trim()]

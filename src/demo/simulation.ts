@@ -12,7 +12,7 @@ export interface SimulationOptions {
   /** Nodes are numbered from 1. Default: `demo-node1` and so on. */
   readonly hostname?: (number: number) => string
   readonly seed?: number
-  /** 2 runs the simulation twice as fast. */
+  /** A multiplier: 2 runs the simulation twice as fast. */
   readonly speed?: number
   /** Whether random failures and job runs occur. Turn this off for deterministic tests. Default: true. */
   readonly life?: boolean

@@ -51,8 +51,8 @@ export interface App {
   readonly receiveWebhook: ReceiveWebhook
   status(): AppStatus
   /**
-   * The listener is called immediately when running work changes, and within a few seconds when a count
-   * changes. Returns an unsubscribe function.
+   * Calls the listener immediately when the work in progress changes, and within a few seconds when one of the
+   * counts in `AppStatus` changes. Returns an unsubscribe function.
    */
   onStatusChange(listener: () => void): () => void
   /** Call when the computer wakes up or comes back online. */
@@ -98,7 +98,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
   const { store, clusters, nodeLinks } = core
   const run: RunAction = (...args) => lateBindings.operations.get().operations.run(...args)
   const tools: GetTools = (...args) => lateBindings.all.get().tools(...args)
-  // Previews repeat every few seconds, so they do not retry rejected credentials.
+  // Action previews refresh every few seconds, so they must not retry credentials that a node has rejected.
   const previewTools: GetTools = (connection, caller) => ({
     ...tools(connection, caller),
     nodeHost: (nodeId, signal) => nodeLinks.hostUnlessRefused(connection.id, nodeId, signal),
@@ -290,7 +290,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     const connected = saved.filter((id) => !disconnected.has(id))
     const sum = (ids: readonly string[], count: (id: string) => number): number =>
       ids.reduce((total, id) => total + count(id), 0)
-    // If another process holds the lease, the rules keep running there.
+    // If another Swarmdeck process holds the lease for background work, that process runs the automation rules.
     const runsElsewhere = background !== null && !background.held && background.holder() !== null
     return {
       enabledRules: runsElsewhere

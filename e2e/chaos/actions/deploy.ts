@@ -1,5 +1,5 @@
-// Deploys the stack with a changed container label. Like a file in a CI pipeline, the original file does not
-// reflect migrations and moves.
+// Deploys the stack with a changed container label, from either the original or an updated stack file. Like a
+// file in a CI pipeline, the original file still names the volumes and nodes used before any data was moved.
 import type { Random } from '../random.ts'
 import { initialLocations, stackFile } from '../stackFile.ts'
 import type { Action } from '../step.ts'

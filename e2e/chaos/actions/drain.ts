@@ -1,4 +1,4 @@
-// Drains the node of a workload for maintenance, and activates it again.
+// Drains the node that runs a workload, then reactivates the node.
 import { MANAGER } from '../lab.ts'
 import type { Random } from '../random.ts'
 import type { Action } from '../step.ts'

@@ -1,5 +1,5 @@
-// Runs an image rule after something happened in the registry or to the service. The rule covers a web service, a finished
-// job whose image never changes, and a running job that has a newer image.
+// Runs an image update rule after a change to the registry or the service. The rule covers a web service, a
+// finished job whose image never changes, and a running job for which a newer image exists.
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { z } from 'zod'

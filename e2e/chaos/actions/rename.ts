@@ -1,4 +1,4 @@
-// Renames the connection. Backups belong to the swarm, so data that had backups must keep them.
+// Renames the connection. Backups belong to the swarm, not the connection, so they must still be listed afterward.
 import { listBackups } from '../backupLedger.ts'
 import type { Action } from '../step.ts'
 import type { Swarmdeck } from '../swarmdeck.ts'

@@ -12,7 +12,7 @@ const requests: readonly BackupRequest[] = [
   { owner: 'nightly', workloads: ['pinned', 'db'], keep: 2 },
   { owner: 'hourly', workloads: workloadNames, keep: 1 },
 ]
-/** February 29: in effect, the rules run only when the test starts them. */
+/** This schedule fires only on February 29, so in practice the rules run only when the test starts them. */
 export const MANUAL_SCHEDULE = '0 3 29 2 *'
 
 const ruleState = z.object({

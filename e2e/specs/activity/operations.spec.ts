@@ -1,4 +1,4 @@
-// Operations: reloading during one, undoing one, conflicts with other users' changes, and the Activity page.
+// Tests reloading during an operation, undoing an operation, conflicts between users, and the Activity page.
 import { expect, test } from '../../fixtures/cluster.ts'
 import { ActionDialog } from '../../pages/actionDialog.ts'
 

@@ -68,7 +68,7 @@ test(
     const stored = Buffer.from((await s3.client.getObjectArrayBuffer(archive ?? '')) ?? new ArrayBuffer(0))
     expect(stored.toString('latin1', 0, 21)).toBe('age-encryption.org/v1')
 
-    // The restore must come from the backup, not from the volume.
+    // Delete the files, to prove that the restored data comes from the backup and not from the volume.
     await inVolume('uploads', 'rm -r photos note')
     await row.getByRole('button', { name: 'Restore uploads' }).click()
     await dialog.field('Name').fill('uploads-restored')

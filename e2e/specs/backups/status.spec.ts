@@ -1,4 +1,5 @@
-// The Backups page: a much smaller backup, a missing file, another swarm's backups, unsupported mounts, and the link that opens a restore.
+// Tests how the Backups page shows an unusually small backup, a missing file, backups of another swarm and
+// unsupported mounts. Also tests the URL that opens the restore dialog.
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { backupManifest, type BackupManifest } from '../../../src/shared/model/backup.ts'

@@ -93,7 +93,7 @@ test.describe('on new servers', () => {
       await expect(page.autolock).toBeChecked(longTimeout)
       expect(await readSwarmState('node1')).toBe(`active true ${first}`)
 
-      // After a restart, Swarmdeck has neither the key nor the token.
+      // After Swarmdeck restarts, it has neither the unlock key nor the join token.
       await swarmdeck.restart()
       screen = await new Cluster(swarmdeck, ids.node1).open('cluster')
       page = new ClusterPage(screen)

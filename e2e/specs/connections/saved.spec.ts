@@ -53,7 +53,7 @@ test('adds a local socket next to another cluster, renames it and removes it', a
 })
 
 test('validates a TLS address and connects to it', async ({ show, swarm, swarmdeck }) => {
-  // One self-signed certificate serves as the CA, the server and the client.
+  // The same self-signed certificate is used as the CA, server and client certificate.
   const [cert, key] = [join(swarmdeck.home, 'cert.pem'), join(swarmdeck.home, 'key.pem')]
   const request = 'req -x509 -newkey rsa:2048 -nodes -subj /CN=test -addext subjectAltName=IP:127.0.0.1'
   execFileSync('openssl', [...request.split(' '), '-keyout', key, '-out', cert], { stdio: 'ignore' })

@@ -13,7 +13,7 @@ import { stop } from '../../fixtures/host.ts'
 import { Cluster } from '../../pages/cluster.ts'
 import { NativeUi } from '../../pages/nativeUi.ts'
 
-/** A proxy for a Docker socket that never responds to a request for a volume's files, so that a backup stays in progress. */
+/** Proxies a Docker socket, but stalls requests for a volume's files so that a backup stays in progress. */
 async function stallDownloads(engineSocket: string, path: string) {
   const stalled = Promise.withResolvers<void>()
   const server = createServer({ allowHalfOpen: true }, (client) => {

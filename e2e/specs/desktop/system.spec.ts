@@ -206,7 +206,7 @@ test('start at login writes an autostart entry that starts hidden', async ({ des
   await expect.poll(() => existsSync(entry)).toBe(false)
   await desktop.stop()
 
-  // The test display has no tray, so a minimized window takes the place of the icon.
+  // The test display has no system tray, so the app shows a minimized window instead of a tray icon.
   const app = await desktop.launch({ args: ['--hidden'] })
   const minimized = () =>
     app.evaluate(({ BrowserWindow }) => BrowserWindow.getAllWindows().map((each) => each.isMinimized()))
@@ -263,7 +263,7 @@ test('fetch over Chromium’s network stack behaves like Node’s', async ({
   const refusing = `http://127.0.0.1:${(closed.address() as AddressInfo).port}`
   closed.close()
 
-  /** Runs in this process with Node's fetch, and in Electron. */
+  /** Runs twice: in this process with Node's `fetch`, and in Electron's main process. */
   const probe = async (_: unknown, urls: { origin: string; refusing: string }) => {
     const outcome = (url: string, init?: RequestInit) =>
       fetch(url, init)

@@ -25,7 +25,7 @@ test(
     await expect(nodes.row('node2').getByText('Ready')).toHaveCount(2)
     await expect(nodes.row('node3').getByText('New key')).toBeVisible()
 
-    // Without a connection, the node cannot be made to leave. The dialog shows the error and offers to force it.
+    // Swarmdeck cannot connect to the node to make it leave, so the dialog shows the error and offers forced removal.
     const { ID } = await cli.inspect('node', 'node3')
     await screen.goTo(`nodes/${ID}`)
     const node = new NodeScreen(screen, 'node3')
@@ -48,7 +48,7 @@ test(
     const kernel = (await machines.exec('node3', 'uname', '-r')).trim()
     await expect(screen.region('Machine').getByText(kernel)).toBeVisible()
 
-    // A custom connection is saved only if it reaches the same node.
+    // A custom route is saved only if it leads to this node, so the address of node2 is rejected.
     await node.connection.getByRole('button', { name: 'Set custom route…' }).click()
     const routeDialog = screen.page.getByRole('dialog', { name: 'Custom route to node3' })
     await routeDialog.getByLabel('Host', { exact: true }).first().fill(machines.address('node2'))

@@ -1,5 +1,5 @@
-// Exec routes. Terminals and `service.exec` commands run in a simulated shell. Three of Swarmdeck's helper scripts are
-// also recognized: find the foreground program, hang up, and stop a command.
+// Exec routes. Terminals and `service.exec` commands run in a simulated shell. The routes also simulate the
+// helper scripts that Swarmdeck uses to find the foreground program, close a shell and stop a command.
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { z } from 'zod'
@@ -96,7 +96,7 @@ export const execRoutes: readonly Route[] = [
       const output = databaseOutput(exec.command.join(' ')) ?? Buffer.from(runHelperScript(call, exec))
       call.response.writeHead(200, { 'Content-Type': 'application/vnd.docker.raw-stream' })
       call.response.end(framed(output))
-      // No other program exists in the container.
+      // Any command other than `sh` exits with 127 (command not found).
       exec.exitCode = exec.command[0] === 'sh' ? 0 : 127
       return 'streamed'
     },
@@ -197,7 +197,7 @@ function consumeInput(exec: Exec, socket: Duplex): void {
 const upgraded =
   'HTTP/1.1 101 UPGRADED\r\nContent-Type: application/vnd.docker.raw-stream\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n'
 
-/** Simulates distroless images. */
+/** Images that match this pattern are simulated as distroless, so they have no shell. */
 const distrolessImagePattern = /\/checkout[:@]/
 const hasShell = (task: DemoTask): boolean =>
   !distrolessImagePattern.test(task.spec.ContainerSpec?.Image ?? '')

@@ -94,7 +94,7 @@ function logs(
     return 'streamed'
   }
   const timer = setInterval(() => {
-    // Lines are generated on demand, so a slow reader loses nothing by skipping a poll.
+    // Skip this poll if the client is slow. No lines are lost, because the next poll generates them.
     if (response.writableNeedDrain) return
     const now = cluster.clock.now()
     send(read(Math.max(upTo, since), now, Infinity))

@@ -1,5 +1,5 @@
-// Simulates the helper containers that data copies, backups and restores create, and the output of database tools in
-// task containers.
+// Simulates the helper containers used to copy, back up and restore data. Also simulates the output of database
+// tools in task containers.
 import { randomBytes } from 'node:crypto'
 import { posix } from 'node:path'
 import type { Readable } from 'node:stream'

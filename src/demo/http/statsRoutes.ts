@@ -14,7 +14,7 @@ export const statsRoutes: readonly Route[] = [
   { method: 'GET', path: '/containers/*/stats', handle: stats },
   // The remaining routes exist only in the demo.
   {
-    // The third node drops packets from the fifth until its port is opened.
+    // Simulates a firewall problem: node 3 drops packets from node 5 until the blocked port is opened.
     method: 'GET',
     path: '/demo/network',
     handle: ({ simulation: { cluster } }) => {
@@ -50,7 +50,7 @@ export const statsRoutes: readonly Route[] = [
   },
 ]
 
-/** The output format of the metrics script on a real node, except that container lines start with the task ID. */
+/** Formats counters like the metrics script on a real node, except that container lines start with the task ID. */
 function counterLines(machine: MachineLoad, containers: readonly ContainerLoad[]): string {
   const { uptimeSeconds: up, coreSeconds, pressure } = machine
   const kib = (total: number, used: number): number[] =>

@@ -35,7 +35,7 @@ export function versionView(): object {
   }
 }
 
-/** GET /swarm without the join tokens, which is what /info shows as Cluster. */
+/** The GET /swarm response without the join tokens. GET /info returns this object in its `Cluster` field. */
 export function swarmView({ swarm }: Cluster): object {
   return {
     ID: swarm.id,

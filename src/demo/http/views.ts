@@ -70,7 +70,7 @@ function attachment(network: DemoNetwork, task: DemoTask): object {
   }
 }
 
-/** GET /services with `status=true`: counted as swarmkit's ListServiceStatuses does. */
+/** An item of GET /services. With `status=true`, it includes task counts, as in swarmkit's ListServiceStatuses. */
 export function serviceView(cluster: Cluster, service: DemoService, withStatus: boolean): object {
   if (!withStatus) return service
   const { Mode } = service.Spec

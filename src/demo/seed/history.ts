@@ -93,7 +93,7 @@ function seedNodeEvents(cluster: Cluster, addEvent: AddEvent): void {
   }
   const from = minutesAgo(cluster, paused.ago)
   const until = minutesAgo(cluster, paused.ago - paused.took)
-  // The history includes a paused node, so pick a node that received no task during that period.
+  // The seeded history pauses one node. Pick a node that was assigned no task during the pause.
   const pausedNode = cluster.nodeList.find(
     (node) =>
       node !== last &&

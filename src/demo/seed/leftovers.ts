@@ -18,7 +18,10 @@ export interface LeftoverContainer {
   readonly endedMs: number
 }
 
-/** Earlier image tags per service, with the days since their last task stopped. Null if Swarm no longer has that task. */
+/**
+ * The earlier image tags of each service. `days` is the time since the last task with that tag stopped, or null
+ * if that task is no longer in Swarm's task history.
+ */
 const EARLIER_TAGS: Readonly<Record<string, ReadonlyArray<readonly [tag: string, days: number | null]>>> = {
   shop_web: [
     ['4.11.3', 0.01],

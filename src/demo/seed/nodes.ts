@@ -20,7 +20,7 @@ const plugins: ReadonlyArray<{ Type: string; Name: string }> = [
   ...['bridge', 'host', 'ipvlan', 'macvlan', 'null', 'overlay'].map((Name) => ({ Type: 'Network', Name })),
   { Type: 'Volume', Name: 'local' },
 ]
-/** Adds up to three managers, the first of which is the leader, and then workers, spread over three zones. */
+/** Adds up to three managers, then workers. The first manager is the leader. Nodes are spread over three zones. */
 export function addNodes(
   cluster: Cluster,
   count: number,

@@ -8,7 +8,7 @@ import { findNetwork } from './findObject.ts'
 const imageReference =
   /^(?:(?:[a-zA-Z0-9](?:[a-zA-Z0-9.-]*[a-zA-Z0-9])?|\[[0-9a-fA-F:]+\])(?::\d+)?\/)?[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*(?:\/[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*)*(?::\w[\w.-]{0,127})?(?:@[A-Za-z][A-Za-z0-9]*:[0-9a-fA-F]{32,})?$/
 
-/** @throws DockerApiError like POST /services/create and /services/{id}/update */
+/** @throws DockerApiError with the error that Docker returns when creating or updating an invalid service */
 export function checkSpec(cluster: Cluster, spec: ServiceSpec, self: DemoService | null): void {
   if (spec.Name === '') throw rpcError(400, 'InvalidArgument', 'name must be provided')
   if (!/^[a-zA-Z0-9](?:[-_.a-zA-Z0-9]*[a-zA-Z0-9])?$/.test(spec.Name))

@@ -9,7 +9,7 @@ import { placeTask, checkAssignedNode } from './schedule.ts'
 const TASK_HISTORY_LIMIT = 5
 
 export interface TaskOptions {
-  /** null for global services, which have a node instead. */
+  /** Null for a global service, whose tasks are identified by node instead of by slot. */
   readonly slot: number | null
   readonly nodeId: string | null
   readonly desired: TaskState

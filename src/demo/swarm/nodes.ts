@@ -1,4 +1,4 @@
-// Changing and removing nodes of the simulated swarm, with the engine's checks.
+// Updates and removes nodes in the simulated swarm, with the same validation as Docker.
 import { DockerApiError, rpcError } from '../dockerApiError.ts'
 import type { DemoNode, NodeSpec } from '../objects.ts'
 import { emitNodeEvent } from './emitEvents.ts'
@@ -26,7 +26,7 @@ export function updateNode(
   orchestrator.nodeChanged(node)
 }
 
-/** The managers see a node that has left as a heartbeat failure. */
+/** When a node leaves the swarm, the managers report it as down with a heartbeat failure. */
 export function markNodeDown(cluster: Cluster, node: DemoNode): void {
   node.Status = { ...node.Status, State: 'down', Message: 'heartbeat failure' }
   cluster.touch(node)
@@ -62,7 +62,7 @@ export function checkNodeRemoval(
     throw rpcError(400, 'FailedPrecondition', `node ${node.ID} is not down and can't be removed`)
 }
 
-/** Raft membership changes shortly after the role. If the leader is demoted, another manager takes over. */
+/** Updates Raft membership shortly after a role change. If the leader is demoted, another manager takes over. */
 function applyRoleChange(cluster: Cluster, node: DemoNode): void {
   const before = getEventFields(node)
   if (node.Spec.Role === 'manager') {

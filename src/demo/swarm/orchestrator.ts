@@ -146,7 +146,7 @@ export class Orchestrator {
         this.#cluster.clock.after(delayMs, again)
       return
     }
-    // If the task failed while preparing, the restart delay has not elapsed yet. Delay preparing its replacement.
+    // If the task failed while waiting to start, its replacement is prepared only after the restart delay.
     const wasWaiting = task.desired === 'ready'
     stopTask(this.#cluster, task, 'shutdown')
     const condition = policy?.Condition ?? 'any'

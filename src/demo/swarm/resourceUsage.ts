@@ -270,7 +270,10 @@ export interface MetricsHistory {
     /** A service's stack, or a task's service. */
     readonly owner: string
     readonly nodeId: string
-    /** Per span: CPU percent and memory, then bytes in and out for nodes and services, then used disk for nodes. */
+    /**
+     * One array per time span, starting with CPU percent and memory. Nodes and services add bytes received and
+     * sent. Nodes also add used disk space.
+     */
     readonly values: ReadonlyArray<readonly number[]>
   }>
 }

@@ -8,7 +8,10 @@ import { parseConstraints, satisfies } from './constraints.ts'
 type Filter = 'ready' | 'resources' | 'constraints' | 'hostPort' | 'maxReplicas'
 export type Placement = { readonly node: DemoNode } | { readonly reason: string }
 
-/** In a large swarm, picking the better of two nodes spreads tasks almost as evenly as comparing all, and is much faster. */
+/**
+ * Above this swarm size, the scheduler compares only two nodes per task. That is much faster than comparing all
+ * nodes, and spreads tasks almost as evenly.
+ */
 const smallSwarm = { nodes: 100, tasks: 1000 } as const
 const LARGE_SWARM_CANDIDATES = 2
 
@@ -111,7 +114,7 @@ function hostPorts(service: DemoService): string[] {
     .map((port) => `${port.PublishedPort}/${port.Protocol ?? 'tcp'}`)
 }
 
-/** swarmkit's Pipeline.Explain: the filter that refused most nodes comes first. */
+/** Like swarmkit's Pipeline.Explain, lists the filter that rejected the most nodes first. */
 function explain(refused: ReadonlyMap<Filter, number>): string {
   const reasons = [...refused]
     .sort((left, right) => right[1] - left[1])

@@ -1,4 +1,4 @@
-// Creating, changing and removing services of the simulated swarm, with the engine's checks.
+// Creates, updates and removes services in the simulated swarm, with the same validation as Docker.
 import { DockerApiError, rpcError } from '../dockerApiError.ts'
 import type { DemoService, ServiceSpec } from '../objects.ts'
 import { emitServiceEvent, getEventFields } from './emitEvents.ts'

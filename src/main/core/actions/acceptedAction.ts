@@ -29,17 +29,17 @@ export interface StepStatus {
 
 /** How to tell when an accepted action is done. */
 export type FollowPlan =
-  /** The new tasks are running and stable, or a job has finished. `rollback`: the user requested a rollback. */
+  /** Done when the new tasks are stable or the job has finished. `rollback` is true if the user requested a rollback. */
   | { readonly kind: 'serviceConverges'; readonly serviceId: string; readonly rollback: boolean }
   /** Done when the run has finished. The service is treated as a job even if it is not in job mode. */
   | { readonly kind: 'jobEnds'; readonly serviceId: string }
-  /** The last task of a removed service is gone. */
+  /** Done when the last task of a removed service is gone. */
   | { readonly kind: 'tasksGone'; readonly serviceId: string }
-  /** No tasks are left on the node. */
+  /** Done when no tasks are left on the node. */
   | { readonly kind: 'nodeDrains'; readonly nodeId: string }
   /**
-   * The role change has taken effect: the node is a reachable manager, or has left the quorum as a worker.
-   * `connected`: Swarmdeck is connected through this node, so it cannot read the swarm after a demotion.
+   * Done when a promoted node is a reachable manager, or a demoted node has left the quorum. `connected` is true
+   * if Swarmdeck is connected through this node, and so cannot read the swarm after the node is demoted.
    */
   | {
       readonly kind: 'roleSettles'
@@ -48,8 +48,8 @@ export type FollowPlan =
       readonly connected: boolean
     }
   /**
-   * Every node has a certificate from the new root CA. `round` is CAConfig.ForceRotate, and `issuerBefore` is
-   * the issuer before the rotation.
+   * Done when every node has a certificate from the new root CA. `round` is CAConfig.ForceRotate, and
+   * `issuerBefore` is the issuer before the rotation.
    */
   | { readonly kind: 'caRotates'; readonly round: number; readonly issuerBefore: string }
   /**
@@ -89,8 +89,8 @@ export interface AcceptedAction {
    */
   readonly leftovers?: () => readonly string[]
   /**
-   * If the user stops an operation, a temporary change may stay until they select Undo. This reverts the change
-   * when Swarmdeck quits, after the steps have ended.
+   * A stopped operation may leave a temporary change in place until the user selects Undo. This callback reverts
+   * that change when Swarmdeck quits, after the steps have finished.
    * @returns a sentence for the audit log, or null if there was nothing to revert
    */
   readonly revertOnQuit?: (engine: Engine, signal: AbortSignal) => Promise<string | null>

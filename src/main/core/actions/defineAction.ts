@@ -15,7 +15,7 @@ export interface ActionContext<Tools = ActionTools> {
 export type PreviewBody = Omit<ActionPreview, 'commands' | 'asOf'> & Partial<Pick<ActionPreview, 'commands'>>
 
 export interface ActionDefinition<Input extends Action, Tools = ActionTools> {
-  /** False if the action opens its own connections. It must not use `context.engine`, which may not be running yet. */
+  /** False if the action opens its own connections. It must then not use `context.engine`, because Docker may be down. */
   readonly needsEngine?: false
   /** Describes the effects without changing anything. Throws if `run` is known to fail. */
   readonly preview: (action: Input, context: ActionContext<Tools>) => Promise<PreviewBody>

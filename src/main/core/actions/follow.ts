@@ -20,7 +20,7 @@ export interface FollowDeps {
 
 const POLL_INTERVAL_MS = 1000
 
-/** Changes that Docker carries out and Swarmdeck only polls. */
+/** Plans for changes that Docker carries out by itself while Swarmdeck polls their progress. */
 export type PolledPlan = Exclude<FollowPlan, { kind: 'nothing' | 'steps' }>
 
 /** Yields a status per poll until the state is no longer `running`. If `signal` aborts, there is no final status. */
@@ -33,7 +33,10 @@ export async function* follow(
   yield* runFollower(createFollower(plan, name), deps, signal)
 }
 
-/** Like `follow`, with a custom follower. Errors: `timeout` if it makes no progress or the cluster stays unreachable. */
+/**
+ * Like `follow`, but with a custom `Follower`.
+ * Errors: `timeout` if the change makes no progress or the cluster stays unreachable.
+ */
 export async function* runFollower(
   follower: Follower,
   deps: FollowDeps,
@@ -80,7 +83,7 @@ const TRANSIENT_CODES: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'link.lost',
   'timeout',
 ])
-/** Swarm errors that mean a rejection, not an outage. */
+/** Swarm errors that mean the request was rejected, so a retry would not help. */
 const PERMANENT_CODES: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'swarm.already',
   'swarm.quorumAtRisk',

@@ -16,7 +16,10 @@ export interface FollowStatus {
   readonly log: readonly string[]
   /** True if the cluster is temporarily unreachable. `detail` gives the reason. */
   readonly isUnreachable?: boolean
-  /** How long this state may last without progress. Default: `STALL_TIMEOUT_MS`. Infinite if the follower has its own deadline. */
+  /**
+   * How long this state may last without progress. Defaults to `STALL_TIMEOUT_MS`. Use Infinity if the `Follower`
+   * enforces its own deadline.
+   */
   readonly timeoutMs?: number
   /** Set when a job has finished. */
   readonly exitCode?: number
@@ -30,7 +33,7 @@ export interface Follower {
   resume(): void
 }
 
-/** Measures the time without progress. Only a new state resets the timer, so a flapping service still times out. */
+/** Measures the time without progress. Only a state not seen before resets the timer, so a flapping service times out. */
 export class StallTimer {
   readonly #states = new Set<string>()
   #progressAt: number | null = null
@@ -43,7 +46,7 @@ export class StallTimer {
   }
 
   /**
-   * @param state null counts as progress
+   * @param state a key for the current state, or null to always reset the timer
    * @param tasks the tasks on reachable nodes
    * @returns the time since the last progress
    */

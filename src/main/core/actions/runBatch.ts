@@ -21,8 +21,8 @@ export interface BatchItem {
 }
 
 /**
- * Yields the progress after each change. If some items fail, throws one error with their distinct messages and hints and the
- * count. Items that have not started when `signal` aborts are skipped.
+ * Yields the progress after each change. If any items fail, throws a single error with the number of failures
+ * and their distinct messages and hints. Items that have not started when `signal` aborts are skipped.
  * @param summarize describes a full or partial result, as in `created on 3 nodes`
  * @param sequential runs one item at a time and shows its progress
  */
@@ -81,7 +81,7 @@ function describeOtherErrors(errors: readonly AppError[]): string[] {
   return [...messages.slice(1), ...(unlisted > 0 ? [`${unlisted} more failed.`] : [])]
 }
 
-/** Prefixes an error from `work` with its location, unless the message already names it. */
+/** If `work` fails, adds `prefix` (such as a node name) to the error message, unless the message contains it. */
 export async function withErrorPrefix<T>(prefix: string, work: Promise<T>): Promise<T> {
   try {
     return await work

@@ -17,7 +17,7 @@ export interface ServiceSnapshot {
   /** The raw spec, to detect changes by someone else. */
   readonly spec: unknown
   readonly tasks: readonly Task[]
-  /** If the update is paused or rolling back: all tasks, regardless of their spec. */
+  /** All tasks of the service, regardless of their spec. Loaded only if the update is paused or rolling back. */
   readonly tried: readonly Task[]
   readonly nodes: ReadonlyMap<
     string,
@@ -31,7 +31,7 @@ export interface ServiceSnapshot {
 
 /** The operation fails after this many failures in one slot. Docker itself keeps retrying. */
 const MAX_FAILURES_PER_SLOT = 3
-/** How long Docker has to replace a failed task. */
+/** How long to wait for Docker to replace a failed task. */
 const ABANDONED_AFTER_MS = 15_000
 /** Tasks must keep running for at least this long, even if the monitor period is shorter. */
 const MIN_STABLE_MS = 3000
@@ -54,7 +54,7 @@ type TaskCounts = Pick<FollowStatus, 'progress' | 'log'> & {
 export const isPausedOrRolledBack = ({ update }: Pick<Service, 'update'>): boolean =>
   update.state === 'paused' || update.state.startsWith('rollback')
 
-/** Tracks a change across polls. `rollback`: the user requested a rollback. */
+/** Tracks a service change across polls. `rollback` is true if the user requested a rollback. */
 export class ServiceConvergence {
   readonly #rollback: boolean
   #spec: unknown = undefined
@@ -118,7 +118,7 @@ export class ServiceConvergence {
     return this.#checkTasks(snapshot, counts)
   }
 
-  /** Why the new version did not start, based on the task that Docker names or else the last failed task. */
+  /** Explains why the new version did not start. Uses the task named in Docker's update status, or the last failed task. */
   #causeOf({ service, tried, nodes }: ServiceSnapshot): string | null {
     if (this.#cause !== null) return this.#cause
     const namedTaskId = /\btask (\w+)/.exec(service.update.message)?.[1]
@@ -138,7 +138,7 @@ export class ServiceConvergence {
   #checkTasks(snapshot: ServiceSnapshot, counts: TaskCounts): FollowStatus {
     const { state } = snapshot.service.update
     if (counts.settled) {
-      // A task that was replaced between two polls was not stable.
+      // If a task was replaced since the last poll, the service is not stable yet, so restart the stability timer.
       if (this.#settledTasks !== counts.runningTasks) this.#settledSince = null
       this.#settledTasks = counts.runningTasks
       this.#settledSince ??= snapshot.nowMs
@@ -208,7 +208,7 @@ export class ServiceConvergence {
       ({ phase }) => phase === 'running' || phase === 'starting' || phase === 'pending',
     )
     const running = new Set(activeTasks.filter(({ phase }) => phase === 'running').map(getSlotKey)).size
-    // Includes nodes that have gone down since, because completed tasks are not rescheduled.
+    // Count completed tasks even if their node is now down, because Docker does not reschedule them.
     const completed = new Set(findCompletedTasks(service, snapshot.tasks).map(getSlotKey))
     const slots = new Set([...activeTasks.map(getSlotKey), ...completed]).size
     const total = service.mode.kind === 'replicated' ? service.mode.replicas : slots
@@ -232,7 +232,7 @@ export class ServiceConvergence {
   }
 }
 
-/** Docker's updater waits forever for a new task on a node that went down. */
+/** Reports unfinished tasks on nodes that are down, because Docker's updater would wait for them forever. */
 const findDownNodes = ({ tasks, nodes }: ServiceSnapshot): string | null =>
   describeDownNodes(
     tasks.filter(({ phase }) => phase !== 'complete' && phase !== 'failed'),

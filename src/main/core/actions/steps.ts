@@ -26,8 +26,8 @@ export type Outcome =
   /** The user stopped the operation. `step` overrides the status shown for the step. */
   | { readonly state: 'stopped'; readonly step?: Pick<OperationStep, 'state' | 'detail'> }
   /**
-   * A failure that does not block later steps. They still run, and `error` is thrown at the end. Without an
-   * error, the summary decides the result.
+   * A failure that does not block later steps. `error` is thrown after all steps have run. If `error` is not set,
+   * `StepsSummary.done` determines the result of the operation.
    */
   | { readonly state: 'failed'; readonly detail: string; readonly error?: AppError }
 
@@ -56,7 +56,7 @@ export interface StepsSummary {
   describeState(): string
 }
 
-/** How long cleanup steps may continue after a stop. */
+/** How long cleanup steps may continue after the operation is stopped. */
 const CLEANUP_TIMEOUT_MS = 60_000
 const MAX_PARALLEL_STEPS = 8
 
@@ -174,7 +174,7 @@ interface QueuedUpdate {
   readonly acknowledge: () => void
 }
 
-/** Tracks the state of all steps. A step continues only after its update has been consumed. */
+/** Tracks the state of all steps. After a step reports progress, it waits until the caller has read the report. */
 class StepTracker {
   readonly #steps: readonly Step[]
   readonly #closing: StepsSummary
@@ -214,7 +214,7 @@ class StepTracker {
     return step
   }
 
-  /** Waiting steps whose dependencies are met. After a stop, only `always` steps. */
+  /** Returns the waiting steps whose dependencies are met. Once the operation is stopped, only `always` steps qualify. */
   ready(): number[] {
     const isEnding = this.stop.aborted || (this.end !== null && !('error' in this.end))
     return this.#list.flatMap(({ state }, index) => {
@@ -360,7 +360,7 @@ function withStateSummary(error: unknown, stateSummary: string): AppError {
   })
 }
 
-/** Returns a signal that aborts some time after `signal`, so that temporary changes are reverted after a stop. */
+/** Returns a signal that aborts some time after `signal`, which gives cleanup steps time to revert their changes. */
 function delayAbort(signal: AbortSignal): { readonly signal: AbortSignal; end(): void } {
   const delayedController = new AbortController()
   let timer: NodeJS.Timeout | undefined
@@ -389,7 +389,7 @@ const SERVER_ERROR_TIMEOUT_MS = 5 * 60_000
 
 /**
  * Sends a request, and retries while the connection or the swarm is down. Server errors are retried for a few
- * minutes. A stop does not cancel a request in progress, because its result would be unknown.
+ * minutes. Aborting `signal` does not cancel a request in progress, because its result would be unknown.
  * Errors: `timeout` if the cluster is unreachable for `timeoutMs`.
  * @param request must be safe to repeat after a lost response
  * @returns null if the user stopped the operation first

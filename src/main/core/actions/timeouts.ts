@@ -12,7 +12,7 @@ export const TASK_STOP_TIMEOUT_MS = 30 * MINUTE_MS
 /** A running job shows no progress, so only its total time is limited. */
 export const JOB_TIMEOUT_MS = 24 * 60 * MINUTE_MS
 export const CONNECTION_TIMEOUT_MS = 30 * MINUTE_MS
-/** Deliberately long: the request may be restarting a stopped service, which stays down if we give up. */
+/** Deliberately long, because the retried request may restart a stopped service. Giving up would leave it down. */
 export const RETRY_TIMEOUT_MS = 24 * 60 * MINUTE_MS
 
 export const formatTimeout = (ms: number): string =>

@@ -19,9 +19,9 @@ export interface ActionTools {
   readonly caller: Caller
   /** Waits until the cluster state is synced. */
   clusterState(signal: AbortSignal): Promise<ClusterState>
-  /** A node's engine and shell. The caller must not close it. Errors: `nodeLink.*`, `ssh.*`. */
+  /** Provides access to a node's Docker API and shell. Do not close the returned host. Errors: `nodeLink.*`, `ssh.*`. */
   nodeHost(nodeId: string, signal: AbortSignal): Promise<Host>
-  /** The host that the connection points to, even outside a swarm. The caller must not close it. */
+  /** The host that the connection points to, even if it is not in a swarm. Do not close the returned host. */
   connectedHost(signal: AbortSignal): Promise<Host>
   /** The engine's socket path on its host. Null if the connection uses no socket. */
   readonly socket: string | null
@@ -57,7 +57,7 @@ export interface ActionTools {
   ): Promise<string>
   /** Records temporary replica counts, such as during a drain, so that they can be restored after a crash. */
   readonly replicaJournal: ReplicaJournal
-  /** Throws `data.atRisk` if the changes endanger data. For actions whose changes are not known in advance. */
+  /** Throws `data.atRisk` if the changes put data at risk. Used by actions that compute their changes while running. */
   readonly guardData?: (changes: readonly SpecChange[]) => Promise<void>
   /**
    * Updates backup rules after a volume has moved.
@@ -99,7 +99,7 @@ export interface StackFileRequest {
 
 export type SpecPair = readonly [before: RawSpec, after: RawSpec]
 
-/** Shown if the file is left unchanged. */
+/** Builds the warning that is shown if a service changes but its stack file is not updated. */
 export type StaleFileWarning = (stack: string) => readonly [text: string, detail: string]
 
 export interface Pin {
@@ -117,7 +117,7 @@ export interface PinJournal {
   get(serviceId: string): Pin | null
   add(pin: Pin): void
   remove(serviceId: string): void
-  /** Removes the pin in the background, once the service runs. Does nothing if there is no pin. */
+  /** Removes the service's temporary constraints, if any, in the background once the service is running. */
   releaseLater(serviceId: string): void
 }
 

@@ -21,8 +21,8 @@ export interface ComposeFile {
 /** Inputs other than the Compose files. Paths are normalized and relative to the project root. */
 export interface ComposeInputs {
   /**
-   * Files that a secret refers to in any merged file, even if a later file overrides the secret. Includes `.env`
-   * if it has a multiline value.
+   * Files that a secret refers to in any merged file, even if a later file overrides the secret. Also includes
+   * the `.env` file if that file contains a multiline value.
    */
   readonly bySecrets: ReadonlySet<string>
   /** Files used by env_file and configs. */
@@ -99,7 +99,7 @@ export interface ComposeService {
   readonly networks?: Readonly<Record<string, ComposeNetworkUse | null>>
   readonly ports?: readonly ComposePort[]
   readonly read_only?: boolean
-  /** A Compose key. The CLI converts it to a restart policy if `deploy` has none. */
+  /** The Compose `restart` setting. The Docker CLI uses it only if `deploy.restart_policy` is not set. */
   readonly restart?: string
   readonly stdin_open?: boolean
   readonly stop_grace_period?: number

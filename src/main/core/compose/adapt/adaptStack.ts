@@ -194,7 +194,7 @@ function adaptProfiles(definitions: readonly RuleContext[]): ReadonlySet<string>
   for (const { service, node, markChanged } of definitions) {
     if (removed.has(service ?? '') || !hasKey(node, 'profiles')) continue
     dropKey(node, 'profiles')
-    // Mark this service explicitly, because the profile's proposal may belong to another service.
+    // Each profile gets only one proposal, possibly on another service, so mark this service as changed explicitly.
     markChanged()
   }
   return removed
@@ -285,7 +285,7 @@ function writeBackServices(definitions: readonly ServiceDefinition[], removed: R
   }
 }
 
-/** Changing or removing a service drops its anchors, so services that refer to them must be expanded too. */
+/** Changing or removing a service drops its YAML anchors, so aliases to them in other services must be expanded. */
 function markOrphanedAliases(definitions: readonly ServiceDefinition[], removed: ReadonlySet<string>): void {
   const removedAnchors = new Set<string>()
   for (const { file, service, pair, markChanged, isChanged } of definitions) {

@@ -21,7 +21,7 @@ export function uniqueName(
   for (let count = 2; ; count++) if (!hasKey(existing, `${name}_${count}`)) return `${name}_${count}`
 }
 
-/** The node path for a relative bind mount: the absolute path that the user entered, or a default in /srv. */
+/** Returns the host path for a relative bind mount: the absolute path that the user entered, or a default in /srv. */
 export const pathOnNodes = (stack: string, path: string, enteredPath: string): string =>
   enteredPath.startsWith('/') ? enteredPath : `/srv/${stack}/${path.replace(/^[./~]+/, '')}`
 

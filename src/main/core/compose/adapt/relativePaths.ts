@@ -61,7 +61,8 @@ function mapStrings(node: YAMLMap, key: string, inner: string, change: (text: st
 function rebaseMount(item: unknown, convertPath: (path: string) => string): unknown {
   if (isMap(item)) {
     if (textIn(item, 'type') !== 'bind') return item
-    // In the long syntax, a bare `data` is a folder too. A path that starts with a variable may be absolute.
+    // In a long-syntax bind mount, a source without `./` is also a relative path. Skip sources that start with a
+    // variable, because they may be absolute.
     for (const key of ['source', 'src'])
       mapStrings(item, key, key, (path) => (path.startsWith('$') ? path : convertPath(path)))
     return item

@@ -59,7 +59,7 @@ export interface AdaptContext {
   readonly files: Map<string, StackFile>
   /** Parses and caches a file. Returns null if it is missing or not a YAML mapping. */
   readonly yaml: (path: string) => YamlFile | null
-  /** The first document, which receives new top-level networks, configs and volumes. */
+  /** The root of the first Compose file. New top-level networks, configs and volumes are added here. */
   readonly main: YAMLMap
   /** The Compose files to merge after adapting. */
   readonly compose: string[]
@@ -98,7 +98,7 @@ export interface RuleContext {
   /** For example `services.web` or `volumes.data`. Empty for the file root. */
   readonly path: string
   readonly service: string | null
-  /** Aliases and merge keys are expanded, except for the file root. */
+  /** The YAML mapping to adapt. Its aliases and merge keys are already expanded, unless it is the root of the file. */
   readonly node: YAMLMap
   /** Records the proposal. The rule should apply it if the returned choice is `on`. */
   propose(proposal: Proposal): Choice
@@ -111,7 +111,7 @@ export interface RuleContext {
 export const definitionsOf = ({ stack, service }: RuleContext): readonly RuleContext[] =>
   stack.services.get(service ?? '') ?? []
 
-/** Rules decide based on the interpolated value, but leave the variables in the file. */
+/** Returns the interpolated text for rules to inspect. The file itself keeps its variables. */
 export const expandVariables = ({ stack }: Pick<RuleContext, 'stack'>, text: string): string =>
   substitute(text, stack.lookup).text
 

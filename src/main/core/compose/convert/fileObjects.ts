@@ -102,7 +102,7 @@ const target = (use: ComposeObjectUse): Json => ({
 const reference = (kind: ObjectKind, name: string): Json =>
   kind === 'secret' ? { SecretID: '', SecretName: name } : { ConfigID: '', ConfigName: name }
 
-/** The Docker name of the credential spec's config. Null if it uses no config or the config is undeclared. */
+/** Returns the Docker name of the config in `credential_spec.config`, or null if it is not set or not declared. */
 function credentialConfig(context: ConvertContext, service: ComposeService): string | null {
   const key = nonEmpty(service.credential_spec?.config)
   if (key === undefined) return null

@@ -187,7 +187,8 @@ export function imageProblem(reference: string): string | null {
   return path.length > 255 ? 'its name is longer than 255 characters.' : null
 }
 
-// Mounts are already in the long syntax. Stack volumes get the stack's prefix, its label and their options.
+// Mounts are already in the long syntax. Each volume that the stack owns is sent with the stack's name prefix,
+// the stack label and the options declared for the volume.
 
 /** ContainerSpec.Mounts, in the file's order. */
 const mountsOf = (context: ConvertContext, service: ComposeService): Json[] =>
@@ -203,7 +204,7 @@ const describe = (mount: ComposeMount): string => `the mount on ${mount.target ?
 
 const mountTypes = ['volume', 'bind', 'tmpfs', 'npipe', 'cluster', 'image']
 const needSource = ['bind', 'npipe', 'cluster', 'image']
-/** Option groups, named after their mount type. Options for a different type are an error. */
+/** Each mount type has an options key of the same name. Setting the key of another mount type is an error. */
 const options = ['bind', 'volume', 'tmpfs', 'cluster'] as const
 
 function problemOf({ file }: ConvertContext, mount: ComposeMount): readonly [string, string] | null {

@@ -54,7 +54,7 @@ function toShortSyntax(
   const isPath = (path: string): boolean => /^\/[^:]*$/.test(path)
   if (mount.Type !== 'volume' && mount.Type !== 'bind') return null
   if (!isPath(mount.Target) || (mount.Type === 'bind' && !isPath(source ?? ''))) return null
-  // `d:/data` is a path on a Windows drive.
+  // A one-letter volume name needs the long syntax, because `d:/data` would be parsed as a Windows path.
   if (mount.VolumeOptions?.Subpath || /^[a-z]$/i.test(source ?? '')) return null
   const options = [mount.ReadOnly === true ? 'ro' : '', ...extraOptions].filter((each) => each !== '')
   if (source === undefined) return options.length === 0 ? mount.Target : null
@@ -85,7 +85,7 @@ function declareVolume(context: ExportContext, mount: LiveMount): string {
   return key
 }
 
-/** Exported files are displayed and shared, so each volume's password is replaced with its own variable. */
+/** Replaces the volume's password with a variable unique to that volume, because exported files may be shared. */
 function withoutPassword(
   { live, notes }: ExportContext,
   volume: string,

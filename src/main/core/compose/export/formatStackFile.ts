@@ -22,7 +22,7 @@ export function formatNanoCpus(nano: number): string {
   return rest === '' ? String(whole) : `${whole}.${rest}`
 }
 
-/** Every `$` is escaped, so variables use a placeholder that `formatStackFile` replaces at the end. */
+/** Formatting escapes every `$`, so a variable is written as a placeholder that `formatStackFile` converts last. */
 export const variablePlaceholder = (name: string): string => `…{${name}}`
 
 /** Removes undefined values and escapes `$` in strings to prevent interpolation. */

@@ -17,7 +17,7 @@ export interface EnvStatement {
   readonly hasBadQuotes: boolean
 }
 
-/** Called with null for a dollar sign that starts no variable, or with the name of an unset variable. */
+/** Called with the name of an unset variable, or with null if a dollar sign is not followed by a variable name. */
 type OnStrayDollar = (unknown: string | null) => void
 
 const assignmentPattern =

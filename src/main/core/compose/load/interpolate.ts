@@ -66,7 +66,7 @@ function interpolateLeaf(
     }
   }
   for (const issue of issues) {
-    // The CLI ignores errors that come before the last valid variable in a string.
+    // The Docker CLI ignores an interpolation error if a valid variable follows it in the same string.
     const isIgnoredByCli = issue.at < lastValidAt
     switch (issue.kind) {
       case 'invalid':

@@ -73,7 +73,7 @@ function createLoadContext(
 ): Pick<LoadedFiles, 'files' | 'variables'> {
   const { origin } = source
   const given = origin === undefined ? source.env : { PWD: origin.folder, HOME: origin.home, ...source.env }
-  // The CLI resolves paths from the files' folder, regardless of the shell's working directory.
+  // The CLI resolves paths from the Compose file's folder, regardless of the shell's working directory.
   const files = new Files(source, origin?.folder ?? given['PWD'] ?? null)
   return { files, variables: new Variables(given, envFileOf(given, files, problems)) }
 }

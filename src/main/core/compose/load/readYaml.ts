@@ -10,8 +10,8 @@ import { describeYamlError } from './yamlErrors.ts'
 const MAX_NESTING_DEPTH = 200
 
 /**
- * Characters that YAML forbids, although env files allow them. Codes from 128 up are usually left over from a
- * double-encoded dash or umlaut.
+ * Characters that YAML forbids, although env files allow them. Code points above 127 usually come from a dash
+ * or umlaut that was encoded as UTF-8 twice.
  */
 // oxlint-disable-next-line no-control-regex -- matching control characters is the purpose
 const forbiddenCharacters = /[\u0001-\u0008\u000B\u000C\u000E-\u001F\u007F-\u0084\u0086-\u009F\uFFFE\uFFFF]/
@@ -127,7 +127,7 @@ function parseOrReport(source: SourceText, problems: Problems): Document | null 
   return null
 }
 
-/** A multiline key in a flow mapping usually means a missing comma. Returns its offset, or -1. */
+/** Returns the offset of a multiline key in a flow mapping, or -1. Such a key usually means a missing comma. */
 function findMultilineKey(text: string, document: Document): number {
   let found = -1
   visit(document, {

@@ -1,5 +1,5 @@
-// A task that moves to another node finds its local volumes empty. These rules pin such services to one node
-// unless the volume is on a network share.
+// A task that moves to another node finds its local volumes empty. These rules therefore pin each service with
+// volumes to one node, unless the volumes are on a network share.
 import { isMap } from 'yaml'
 import { expandVariables, definitionsOf, type RuleContext } from '../ruleContext.ts'
 import { mapIn, seqIn, textIn, textOf, textsOf, valueOf } from '../yamlNodes.ts'
@@ -91,7 +91,8 @@ function pin({ context, volumes }: VolumeUser, group: Group, index: number): voi
       : {
           ways: nodes.map((name) => ({ id: name, label: `On ${name}` })),
           way: group.hostname ?? preferred[index % preferred.length] ?? '',
-          // Off by default for multiple replicas with unshared volumes, which may be separate caches on purpose.
+          // Do not pin by default if the service has several replicas and shares no volume with other services. A
+          // separate volume on each node may be intended, for example as a cache.
           on: others.length > 0 || hasSingleReplica(context),
         }),
     at: valueOf(node, 'volumes'),

@@ -24,7 +24,7 @@ export function adaptEnvFile(context: RuleContext): void {
   adaptLongSyntax(context)
 }
 
-/** Marks a generated copy, so that it is not parsed with Compose rules again and stripped of its quotes. */
+/** Marks a generated env file, so that adapting the stack again does not strip quotes from its values. */
 const copyHeader = '# For docker stack deploy: all that follows the = is the value, quotes and # too.\n'
 
 interface EnvFileCopy {
@@ -87,7 +87,10 @@ function values(context: RuleContext): void {
 
 const pathOf = (item: unknown): string | null => textOf(isMap(item) ? valueOf(item, 'path') : item)
 
-/** For example `db.swarm.env`, next to the original. The `.env` suffix signals that it may contain secrets. */
+/**
+ * Picks a path next to the original env file, such as `db.swarm.env`. The `.env` suffix signals that the copy
+ * may contain secrets.
+ */
 function chooseCopyPath(
   context: RuleContext,
   original: string,

@@ -167,7 +167,7 @@ function isGlobal(context: RuleContext): boolean {
   return expandVariables(context, modes.at(-1) ?? '').startsWith('global')
 }
 
-/** A global agent monitors Docker on every node, so it must not be restricted to managers. */
+/** A global service that mounts the Docker socket monitors every node, so it must not be restricted to managers. */
 function reportGlobalSocket(context: RuleContext, item: unknown): void {
   context.stack.problems.push({
     severity: 'note',

@@ -193,7 +193,7 @@ function adaptVpnClient(context: RuleContext, key: string, vpn: string): void {
   dropKey(node, key)
   if (way !== 'open') setKey(ensureMap(node, 'deploy'), 'replicas', plainScalar('0'))
   const owner = stack.services.get(vpn)?.find((part) => hasKey(part.node, 'ports'))
-  // Do not move the ports if several services share the VPN, because each port's owner is unknown.
+  // If several services use the VPN service, leave its ports in place, because they could belong to any of them.
   if (owner === undefined || (stack.networkSharers.get(vpn)?.size ?? 0) > 1 || hasKey(node, 'ports')) return
   const ports = seqIn(owner.node, 'ports')
   if (ports === null) return

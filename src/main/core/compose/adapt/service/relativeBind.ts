@@ -241,7 +241,7 @@ function kindOf({ path, text }: StackFile): 'configs' | 'secrets' {
 const areSecrets = (files: readonly StackFile[]): boolean =>
   files.length > 0 && files.every((file) => kindOf(file) === 'secrets')
 
-/** Rejects a folder that contains Compose files: it is the project itself and would expose `.env`. */
+/** False for a folder that contains Compose files, because storing the project folder would expose its `.env` file. */
 const canStoreInSwarm = ({ stack }: RuleContext, files: readonly StackFile[]): boolean =>
   files.length > 0 &&
   files.length <= MAX_FILES &&
@@ -284,7 +284,7 @@ function mountAsFileObject(context: RuleContext, file: StackFile, target: string
   setKey(context.node, kind, uses)
 }
 
-/** The service's UID and GID, if `user` is numeric. Only this user should be able to read its keys. */
+/** The service's UID and GID, if `user` is numeric. Mounted private keys should be readable only by this user. */
 function ownerOf(context: RuleContext): readonly string[] {
   const users = definitionsOf(context).flatMap(({ node }) => textIn(node, 'user') ?? [])
   const user = expandVariables(context, users.at(-1) ?? '')

@@ -46,7 +46,10 @@ function variablesFor(
   return new Map([...scoped, ...(included.get(file.path)?.variables ?? [])])
 }
 
-/** Writes an included file's non-secret variables as `${NAME:-value}` defaults. Stacks have no per-file variables. */
+/**
+ * Stacks have no per-file variables, so this writes the values of an included file's variables into that file
+ * as `${NAME:-value}` defaults. Secret values are skipped.
+ */
 export function inlineIncludedVariables(context: RuleContext): void {
   const { file, stack, node } = context
   const inclusion = stack.included.get(file.path)
@@ -93,7 +96,7 @@ function withDefault(raw: string, name: string, value: string): string {
   const isAlternative = /^\$\{\w+:?\+/.test(raw)
   if (isAlternative || /[$}]/.test(value)) return substitute(raw, () => value).text.replaceAll('$', '$$$$')
   if (value !== '') return `\${${name}:-${value}}`
-  // With a colon, an empty value counts as unset.
+  // Forms with a colon, such as `${NAME:-x}`, already treat an empty value as unset, so they can stay unchanged.
   return /^\$\{\w+:/.test(raw) ? raw : `\${${name}-}`
 }
 
