@@ -11,7 +11,8 @@ import { createRouter, preloadPages } from './routes.tsx'
 import { returnFocusAfterBusy } from './ui/restoreButtonFocus.ts'
 import { handleNewWindowClicks } from './ui/newWindowClicks.ts'
 
-// Pasting a URL with a new token only changes the fragment. Reload to read the token instead of routing to it.
+// Pasting a URL with a new token changes only the fragment, which the router would treat as a route. Reload the
+// page instead, so that the token is read.
 window.addEventListener('hashchange', (event) => {
   if (!window.location.hash.startsWith('#token=')) return
   event.stopImmediatePropagation()
@@ -33,6 +34,6 @@ if (root) {
       </ActiveHostContext>
     </StrictMode>,
   )
-  // Ignore preload errors. They are reported when the user opens the page.
+  // Ignore preload errors. If a page cannot be loaded, the error is shown when the user opens that page.
   preloadPages().catch(() => {})
 }

@@ -201,7 +201,7 @@ const routes: RouteObject[] = [
   },
 ]
 
-/** Delays preloading, because idle callbacks also fire while the first page is still waiting for its data. */
+/** Without this delay, preloading would start too early: the browser is also idle while the first page awaits data. */
 const PRELOAD_DELAY_MS = 1500
 const PRELOADED_PATHS = ['services', 'stacks', 'nodes', 'topology', 'services/:service/:tab?']
 

@@ -1,4 +1,4 @@
-// The theme provider. The color scheme follows the system unless the user has chosen one, which Mantine saves.
+// The theme provider. Uses the system's color scheme unless the user has chosen one. Mantine saves that choice.
 import { MantineProvider, type MantineColorScheme } from '@mantine/core'
 import type { ReactNode } from 'react'
 import { SharedTooltip } from '../ui/SharedTooltip.tsx'

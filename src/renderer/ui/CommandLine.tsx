@@ -1,4 +1,4 @@
-// Shows the equivalent Docker commands with a copy button. The `$` prompt is not selectable and is omitted for comments.
+// Shows Docker commands with a copy button. Each line gets an unselectable `$` prompt, except for shell comments.
 import { CopyButton } from './CopyButton.tsx'
 import classes from './CommandLine.module.css'
 

@@ -43,16 +43,16 @@ export interface ConfirmFormProps {
   readonly blocked?: string | null
   /** Disables the confirm button without a reason, for example while loading or while a field shows an error. */
   readonly waiting?: boolean
-  /** True while the preview is loading. Pressing Enter then confirms as soon as it has loaded. */
+  /** True while the preview is loading. If the user presses Enter meanwhile, the form submits once it has loaded. */
   readonly pending?: boolean
   readonly error?: AppErrorData | null
   readonly errorTitle?: string
   readonly errorAction?: ReactNode
   /** Shown below the error, for example an option to continue anyway. */
   readonly afterError?: ReactNode
-  /** Fields that affect the intro and consequences. They come first so that they do not move when that text changes. */
+  /** Fields that affect `intro` and `consequences`. They are shown above that text, so they stay put when it changes. */
   readonly fields?: ReactNode
-  /** Other fields, between the consequences and the command. The first with `data-autofocus` gets the focus. */
+  /** Additional fields, shown between the consequences and the command. Use `data-autofocus` to focus one. */
   readonly children?: ReactNode
   /** Set if `fields` or `children` contains the field to focus. */
   readonly hasField?: boolean
@@ -92,14 +92,14 @@ export function ConfirmForm({
     event.preventDefault()
     if (canConfirm) onConfirm(enteredName)
   }
-  // Browsers ignore Enter while the submit button is disabled.
+  // Handle Enter manually, because browsers do not submit a form while its submit button is disabled.
   const queueEnter = (event: KeyboardEvent) => {
     const isField = event.target instanceof HTMLInputElement && event.target.type !== 'checkbox'
     if (event.key !== 'Enter' || !isField || !pending || busy || blocked !== null) return
     event.preventDefault()
     setQueued(true)
   }
-  // A queued Enter never confirms a destructive action, because the user has not seen its preview.
+  // Pressing Enter before the preview has loaded never confirms a destructive action.
   const shouldConfirm = isQueued && !pending && canConfirm && !destructive
   if (isQueued && !pending && !shouldConfirm) setQueued(false)
   const confirmQueued = useEffectEvent(() => onConfirm(enteredName))

@@ -13,7 +13,7 @@ export interface DetailPageProps extends PageProps, LoadErrorProps {
   readonly loading?: string | null
 }
 
-/** A page about one object, usually ending in `DetailTabs` or `DetailBody`. For a missing object, use `NotFound`. */
+/** The layout of an object's detail page. Its last child is usually `DetailTabs` or `DetailBody`. See also `NotFound`. */
 export function DetailPage(props: DetailPageProps) {
   const { head, loading = null, error = null, errorTitle, onRetry, children, ...page } = props
   return (
@@ -54,7 +54,7 @@ export interface DetailTabsProps<Id extends string = string> {
   readonly href: (id: Id) => string
   /** Replaces the default navigation to `href`. */
   readonly onChange?: (id: Id) => void
-  /** If false, arrow keys only move the focus. */
+  /** If false, arrow keys move the focus between tabs without opening them. */
   readonly activateOnFocus?: boolean
 }
 

@@ -1,4 +1,4 @@
-// Disables all nested buttons and fields that the user is not allowed to use. Links still work.
+// Disables all buttons and fields inside it, for users who lack permission. Links still work.
 import type { ReactNode } from 'react'
 import classes from './DisabledReason.module.css'
 

@@ -1,4 +1,4 @@
-// Draws one hexagon per task. Above 200 tasks the cells would be too small, so it shows a bar by phase instead.
+// Draws one hexagon per task. With more than 200 tasks, draws a stacked bar of task phases instead.
 import { useElementSize } from '@mantine/hooks'
 import { useNavigate } from 'react-router'
 import type { TaskPhase } from '../../shared/model/task.ts'

@@ -1,4 +1,4 @@
-// The legend for a honeycomb, with a count for each phase that occurs. Shown in the panel header.
+// The legend for the task hexagons, with the number of tasks in each phase. Shown in the panel header.
 import { HoneycombCell } from './HoneycombCell.tsx'
 import { formatCount } from './format.ts'
 import { phaseOrder, type PhaseCounts } from './taskPhases.ts'

@@ -67,7 +67,7 @@ export function PathInput({ kind, onChange, suggestions, error, ...props }: Path
   )
 }
 
-/** Returns the picker's initial path. Falling back to the placeholder helps users reach hidden folders such as `~/.ssh`. */
+/** Returns the path at which the file picker opens. Defaults to the placeholder, since `~/.ssh` is hard to browse to. */
 function startPath(value: string, placeholder = ''): string | undefined {
   if (ABSOLUTE_PATH.test(value)) return value
   return placeholder.startsWith('~/') ? placeholder : undefined

@@ -1,4 +1,4 @@
-// A stacked bar of task phases, used if there are too many tasks for a honeycomb.
+// A stacked bar of task phases, used if there are too many tasks to draw one hexagon for each.
 import { phaseOrder, phaseSummary, type PhaseCounts } from './taskPhases.ts'
 import classes from './Honeycomb.module.css'
 

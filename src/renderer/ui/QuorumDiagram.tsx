@@ -73,7 +73,7 @@ export function QuorumDiagram({ managers, href }: QuorumDiagramProps) {
   )
 }
 
-/** How many cells each row holds, narrow rows on top: 3 is 1 + 2, 5 is 2 + 3, 7 is 3 + 4. */
+/** Returns the number of hexagons in each row, top row first. For example, 5 managers give [2, 3]. */
 function getRowSizes(count: number): readonly number[] {
   if (count <= 2) return [count]
   if (count > 9)
@@ -82,5 +82,5 @@ function getRowSizes(count: number): readonly number[] {
   return [top, count - top]
 }
 
-/** A cell fits six characters. */
+/** Truncates a name to the six characters that fit in a hexagon. */
 const clip = (name: string): string => (name.length > 6 ? `${name.slice(0, 5)}…` : name)

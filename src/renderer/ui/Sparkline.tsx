@@ -3,7 +3,7 @@ import { memo, useMemo } from 'react'
 import classes from './Sparkline.module.css'
 
 export interface SparklinePoint {
-  /** 0 at the left end, 1 at the right one. */
+  /** The horizontal position, from 0 (left) to 1 (right). */
   readonly x: number
   /** 0 to 1, or null if unknown. */
   readonly y: number | null

@@ -9,13 +9,13 @@ export interface StatusGlyphProps {
   readonly size?: number
   /** Set this only if no text label is next to the icon. */
   readonly label?: string
-  /** Uses a static `busy` icon, for work that is planned or already finished. */
+  /** If true, the `busy` icon is not animated. Use this for work that is planned or already finished. */
   readonly isStatic?: boolean
 }
 
 const shapes: Readonly<Record<Status, ReactNode>> = {
   ok: (
-    // A single path, because nearly every list row renders this icon.
+    // Drawn as a single SVG path for performance, because nearly every list row renders this icon.
     <path
       fill="none"
       stroke="currentColor"

@@ -1,6 +1,6 @@
 // Formatters for numbers, times and names.
 
-// Creating an Intl formatter is about 100 times slower than using one.
+// Intl formatters are reused, because creating one is about 100 times slower than formatting a value.
 const countFormat = new Intl.NumberFormat('en-US')
 const clockFormat = new Intl.DateTimeFormat('en-GB', { timeStyle: 'short' })
 const dayFormat = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short' })

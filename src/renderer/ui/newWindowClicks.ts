@@ -25,12 +25,12 @@ function openInNewWindow(event: MouseEvent): void {
   if (event.detail < 2) window.open(new URL(`#${page}`, location.href), '_blank', 'noopener')
 }
 
-/** On Windows, the middle button starts scrolling unless it is pressed on a link. */
+/** Prevents the autoscroll that a middle-click starts on Windows for elements other than links. */
 function preventAutoscroll(event: MouseEvent): void {
   if (event.button === MIDDLE_BUTTON && findPage(event) !== undefined) event.preventDefault()
 }
 
-/** Links and controls inside the element keep their own behavior. */
+/** Returns the `data-href` of the clicked element. Ignores clicks on links and controls nested inside it. */
 function findPage({ target }: MouseEvent): string | undefined {
   const element = target instanceof Element ? target.closest('a, button, input, [data-href]') : null
   if (element?.getAttribute('aria-disabled') === 'true') return undefined

@@ -10,7 +10,7 @@ export function returnFocusAfterBusy(page: Document): () => void {
   const observer = new MutationObserver((changes) => {
     for (const { target } of changes) {
       if (!(target instanceof HTMLButtonElement)) continue
-      // The observer runs before the browser removes the focus.
+      // A button that was just disabled still has focus here, because the observer runs before the browser blurs it.
       if (target.disabled && page.activeElement === target) lastFocused = target
       else if (!target.disabled && lastFocused === target) {
         if (page.activeElement === page.body || page.activeElement === null)

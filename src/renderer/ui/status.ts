@@ -32,7 +32,7 @@ export function serviceStatus(service: Parameters<typeof serviceSeverity>[0]): L
   return isDown ? { status: 'bad', word: 'Down' } : healthLabels[service.health]
 }
 
-/** Reachability takes precedence over availability. */
+/** If a node is unreachable, that status is shown instead of its availability (active, pause or drain). */
 export function nodeStatus(
   node: Pick<SwarmNode, 'state' | 'availability' | 'manager'>,
   runningTasks = 0,
@@ -78,7 +78,7 @@ const startingLabels: Readonly<Partial<Record<Task['state'], string>>> = {
   accepted: 'Accepted',
 }
 
-/** The labels in honeycomb legends. */
+/** The status and label of each task phase, as shown in legends. */
 export const phaseLabels: Readonly<Record<TaskPhase, LabeledStatus>> = {
   running: { status: 'ok', word: 'Running' },
   starting: { status: 'busy', word: 'Starting' },

@@ -4,7 +4,7 @@ import { useEffect, useRef, type RefObject } from 'react'
 /** The minimum distance between the dialog and the window edge. */
 const MARGIN_PX = 8
 
-/** @returns a ref for the footer, which stays in place while it is hovered */
+/** @returns a ref for the dialog footer. The footer is kept in place while the pointer is over it. */
 export function useDialogAnchor(): RefObject<HTMLDivElement | null> {
   const ref = useRef<HTMLDivElement>(null)
   useEffect(() => {
@@ -42,7 +42,7 @@ export function useDialogAnchor(): RefObject<HTMLDivElement | null> {
       if (anchor !== null) anchor = { ...anchor, top: topOf(anchor.element) }
     })
     observer.observe(dialog)
-    // The form can grow inside a scrolling dialog without resizing the dialog.
+    // Observe the form too, because it can grow inside a scrolling dialog without resizing the dialog.
     if (footer.parentElement !== null) observer.observe(footer.parentElement)
     dialog.addEventListener('pointerdown', setAnchor)
     dialog.addEventListener('keydown', setAnchor)

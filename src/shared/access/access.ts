@@ -12,13 +12,13 @@ export interface AccessRequirement {
   /** Default: viewer to read, operator to make changes. */
   readonly role?: Role
   /**
-   * Cluster IDs, or `all` for resources that all clusters share and for Swarmdeck itself.
+   * The IDs of the clusters that the token must have access to. Use `all` for shared resources and Swarmdeck itself.
    * Default: the call's `connectionId`, or `all` if it has none.
    */
   readonly clusters?: 'all' | 'none' | readonly string[]
 }
 
-/** The kinds of resources for which an API call passes only an ID, without a cluster. */
+/** Resource kinds that API calls identify by ID alone, without specifying a cluster. */
 export type ResourceKind = 'operation' | 'terminal' | 'forward' | 'rule' | 'alert' | 'revision'
 /** Returns the access required to use all of these resources. Unknown IDs require nothing. */
 export type FindRequirement = (kind: ResourceKind, ids: readonly (string | number)[]) => AccessRequirement
@@ -43,7 +43,7 @@ export const highestRole = (roles: readonly Role[]): Role =>
 export const canSeeCluster = ({ clusters }: Pick<Access, 'clusters'>, connectionId: string | null): boolean =>
   clusters === null || (connectionId !== null && clusters.has(connectionId))
 
-/** Also used as the tooltip of disabled controls. */
+/** The error message for an insufficient role. It is also shown as the tooltip of disabled controls. */
 export const formatRequiredRole = (needed: Role): string =>
   needed === 'admin' ? 'This requires the Admin role' : 'This requires the Operator or Admin role'
 

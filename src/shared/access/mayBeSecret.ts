@@ -10,12 +10,12 @@ const nameSuffixPattern = String.raw`(?:(?<!by|com)pass(?:word|wd|phrase|code)?\
 const valuePattern = String.raw`(?:"(?:[^"\\]|\\.)+"|"[^"\\]+\\"|'[^']+'|[^\s"',;&}\\]+)`
 
 /**
- * The first group is preserved, and the rest of the match is the secret. These patterns also run on whole
- * files, so they must not take quadratic time.
+ * In each pattern, the first capture group is a prefix that stays visible, and the rest of the match is the
+ * secret. The patterns also run on whole files, so they must not take quadratic time.
  */
 const secretPatterns: readonly RegExp[] = [
-  // `postgres://user:password@host`, also quoted or in a list. A number after the colon is a port. A long user
-  // name without a password is a token.
+  // Credentials in URLs, such as `postgres://user:password@host`. A number after the colon is treated as a port,
+  // not a password. A long username without a password is treated as a token.
   /(\b[a-z][a-z0-9+.-]{0,30}:\/\/[^\s/?#@:[\]"']*:)(?!\d+(?:[/?#,\s"']|$))[^\s"']+?(?=@[^\s@"',]*(?:[\s"',]|$))/gi,
   /(\b[a-z][a-z0-9+.-]{0,30}:\/\/)[^\s/?#@:[\]"'$]{20,}(?=@)/gi,
   // `user:password@tcp(db:3306)/shop` (Go), `thin:user/password@//db` (Oracle), `user:password@mail:587`
@@ -41,7 +41,7 @@ const secretPatterns: readonly RegExp[] = [
 ]
 
 const isFlagValue = (value: string): boolean => /^(?:true|false|yes|no|on|off|null|none)?$/i.test(value)
-/** A variable or file path that only points to a secret. */
+/** Matches variable references and file paths, which point to a secret but are not secret themselves. */
 const referencePattern =
   /^(?:\$\$?(?:[{(].*|[A-Z_][A-Z0-9_]*)|\.{0,2}\/(?:app|certs?|config|data|etc|home|mnt|opt|run|secrets?|srv|tmp|usr|var)\/.*)$/s
 

@@ -38,7 +38,7 @@ export interface OwnStacks {
     mode: AccessMode,
     signal: AbortSignal,
   ): Promise<void>
-  /** Whether the resources are in scope, without querying the cluster. Deleted resources are matched by name. */
+  /** Whether the resources belong to the token's stacks. Does not query the cluster; matches deleted resources by name. */
   has(connectionId: string | null, resources: StackResources): boolean
 }
 export type AccessMode = 'see' | 'change'
@@ -48,7 +48,7 @@ export const isIn = (
   { stack }: { readonly stack: string | null },
 ): boolean => stack !== null && names.has(stack)
 
-/** To view a resource, the token must cover at least one stack that owns it. To change it, it must cover all. */
+/** Viewing a resource requires access to one of the stacks that own it. Changing it requires access to all of them. */
 export function canUseResource(
   scope: Pick<OwnStacks, 'names'>,
   owners: readonly { readonly stack: string | null }[],
@@ -65,7 +65,7 @@ export const ownersOf = (
   users: readonly { readonly stack: string | null }[],
 ): readonly { readonly stack: string | null }[] => (resource.stack === null ? users : [resource, ...users])
 
-/** Groups the owners of secrets or configs by base name, because a rotation affects all versions. */
+/** Combines the owners of all versions of each secret or config, because a rotation affects every version. */
 export const ownersByBase = (all: readonly SwarmObject[]) =>
   new Map(
     [...Map.groupBy(all, ({ base }) => base)].map(([base, versions]) => [
@@ -74,5 +74,5 @@ export const ownersByBase = (all: readonly SwarmObject[]) =>
     ]),
   )
 
-/** Also used as the tooltip of disabled controls. */
+/** The error message for stack-scoped tokens. It is also shown as the tooltip of disabled controls. */
 export const allStacksRequiredMessage = 'This requires a token for all stacks'

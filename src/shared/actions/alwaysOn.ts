@@ -5,7 +5,7 @@ import { describeAction, labelsFor } from './describeAction.ts'
 export const moveToHost = describeAction(
   z.object({
     kind: z.literal('alwaysOn.move'),
-    /** If false, this computer continues to send the heartbeat instead of the always-on host. */
+    /** Whether the always-on host takes over sending the heartbeat. If false, this computer keeps sending it. */
     heartbeat: z.boolean().default(true),
     /** If true, only resumes an interrupted transfer of rules. */
     resume: z.boolean().default(false),

@@ -40,7 +40,7 @@ const settingsFields = {
     .trim()
     .regex(/^[\w.-]{0,100}$/, 'Enter the name of a Dockerfile stage.')
     .optional(),
-  /** ID of the build node. If empty, the node of an earlier build is used, or else a node with spare capacity. */
+  /** ID of the node to build on. If empty, defaults to a node that built the app before, or one with spare capacity. */
   buildOn: z.string().max(64).optional(),
   /**
    * Prefix for pushed images, such as `registry.example.com/shop`. If empty, images go to the built-in registry.
@@ -49,7 +49,7 @@ const settingsFields = {
   registry: imagePrefix.optional(),
   /** Values for `RUN --mount=type=secret,id=NAME`. An empty value keeps the stored one. */
   buildSecrets: z.record(z.string().regex(/^[\w.-]{1,100}$/), z.string().max(100_000)).optional(),
-  /** The complete list of volumes, with their names in the swarm. */
+  /** All of the app's volumes. `name` is the full Docker volume name. */
   volumes: z
     .array(z.object({ name: volumeName, path: containerPath }))
     .max(100)
@@ -66,7 +66,7 @@ const settingsFields = {
     .int()
     .refine((bytes) => bytes === 0 || bytes >= MIN_MEMORY_BYTES, 'Docker requires a limit of at least 6 MiB.')
     .optional(),
-  /** An HTTP path such as `/healthz`, a command, or `port` (default) to check that the port is open. Empty for none. */
+  /** An HTTP path such as `/healthz`, a command, or `port` (default) to test the port. Empty disables the check. */
   healthCheck: z
     .string()
     .trim()
@@ -108,12 +108,12 @@ export const deployApp = describeAction(
     /** Commits and pushes the Dockerfile, then builds that commit. Only for repositories that have no Dockerfile. */
     saveDockerfile: z.boolean().optional(),
     port: z.number().int().min(1).max(65_535),
-    /** Unchanged if omitted. A new app gets the default replica count and no variables. */
+    /** Omitted fields stay unchanged. For a new app, they default to the standard replica count and no variables. */
     replicas: replicaCount.optional(),
     env: variables.optional(),
     secrets: secretNames.optional(),
     ...settingsFields,
-    /** The host name that Traefik routes; empty to publish a port. Unchanged if omitted. See also `address`. */
+    /** The domain that Traefik routes to the app. If empty, a port is published. Unchanged if omitted. See `address`. */
     domain: domainName.optional(),
     /** The ingress port of a new app. If it is omitted and there is no domain, Docker chooses one. */
     publishedPort: z.number().int().min(1).max(65_535).optional(),
@@ -127,7 +127,7 @@ export const deployApp = describeAction(
     blueGreen: z.boolean().optional(),
     /** Set by `app.preview` to mark the app as a preview. Unchanged if omitted. */
     preview: previewMark.optional(),
-    /** True for an automatic deployment, which is rejected if a deployment of this commit was already started. */
+    /** True if triggered by auto-deploy. The action is then rejected if a deploy of this commit has already started. */
     automatic: z.boolean().default(false),
     acceptDataLoss,
   }),
@@ -235,12 +235,12 @@ export const changeApp = describeAction(
     autoDeploy: z.boolean().optional(),
     before: preDeployCommand.optional(),
     blueGreen: z.boolean().optional(),
-    /** The complete set of variables. Changing them replaces the tasks. */
+    /** All of the app's environment variables. Changing them restarts the app's tasks. */
     env: variables.optional(),
     secrets: secretNames.optional(),
     /** The container port. */
     port: z.number().int().min(1).max(65_535).optional(),
-    /** Makes Traefik retry failed certificate requests, which it does whenever its configuration changes. */
+    /** Makes Traefik retry failed certificate requests, by triggering a change in its configuration. */
     asksCertificates: z.literal(true).optional(),
     ...settingsFields,
     acceptDataLoss,
@@ -264,7 +264,7 @@ export const setUpRegistry = describeAction(
   },
 )
 
-/** Starts Traefik, or updates its settings if this action started it earlier. */
+/** Starts Traefik, or updates its settings if Swarmdeck has already set it up. */
 export const setUpProxy = describeAction(z.object({ kind: z.literal('app.proxy'), ...proxySettings.shape }), {
   verb: () => 'Set up',
   labels: ({ node }) => onService('traefik', `Setting up Traefik on ${node}`, `run on ${node}`),

@@ -6,7 +6,7 @@ import { volumeName } from './storage.ts'
 
 const onVolume = labelsFor('volume')
 const onService = labelsFor('service')
-/** A destination holds the backups of all clusters, so actions that use these fields are `isShared`. */
+/** Actions with these fields must set `isShared`, because a destination holds the backups of all clusters. */
 const backupFields = { destination: reference, copy: z.string().min(1).max(2000), name: reference }
 const formatItemCount = (length: number): string => (length === 1 ? '1 item' : `${length} items`)
 
@@ -19,8 +19,8 @@ export const backUpData = describeAction(
     /** If `sources` is empty, backs up only the data that this stack uses when the action runs. */
     stack: reference.optional(),
     /**
-     * Services that the user selected in addition to `sources`. Listing a service here does not back up its data,
-     * but its unsupported mounts and unreachable nodes are reported.
+     * Selected services to check for data that cannot be backed up: unsupported mounts and unreachable nodes are
+     * reported. Listing a service here does not back up its data; only `sources` does.
      */
     reportedServices: z.array(reference).max(2000).optional(),
     destination: reference,
@@ -70,17 +70,17 @@ export const restoreBackup = describeAction(
     kind: z.literal('backup.restore'),
     ...backupFields,
     into: z.discriminatedUnion('kind', [
-      /** `move` switches services from the old volume to the new one. */
+      /** Restores into a new volume. If `move` is true, services switch from the old volume to the new one. */
       z.object({
         kind: z.literal('newVolume'),
         volume: volumeName,
         node: reference,
         move: z.boolean().default(false),
       }),
-      /** The current data is preserved in a separate volume. */
+      /** Restores into the original volume. Its current data is preserved in a separate volume. */
       z.object({ kind: z.literal('inPlace') }),
     ]),
-    /** If services switch to a new volume, also updates the volume and constraints in their stack files, if available. */
+    /** Whether to also update the volume and placement constraints in the stack files when services switch volumes. */
     stackFile: z.boolean().default(true),
     acceptDataLoss,
   }),

@@ -1,4 +1,4 @@
-// Actions on the swarm itself and on the connected engine's membership. Tokens and keys are always masked.
+// Actions that create, join, leave and manage a swarm. Join tokens and unlock keys are always masked.
 import { z } from 'zod'
 import { availability } from '../model/node.ts'
 import { liveSwarmSettings, swarmSettings, type SwarmSettings } from '../model/swarm.ts'
@@ -30,16 +30,16 @@ const unlockKeyText = z
   .regex(/^(SWMKEY-1-[A-Za-z0-9+/]+=*|SWMKEY-1-.*…)$/, 'An unlock key starts with SWMKEY-1-.')
 
 const defaultListen = '0.0.0.0:2377'
-/** The real token is shown only on request. */
+/** Shown in place of the join token, unless the user asks to see the token. */
 export const maskedToken = 'SWMTKN-1-…'
 
-/** Names the target just `swarm`, because the swarm's ID and name are unknown until Docker responds. */
+/** Uses `swarm` as the target name, because the swarm's ID and name are unknown until Docker responds. */
 const describeSwarmAction = (title: string, clause: string): ActionLabels =>
   labelsFor('cluster')('swarm', title, clause)
 const withoutKey = <T extends { readonly key?: string | undefined }>(request: T): T =>
   request.key === undefined ? request : { ...request, key: 'SWMKEY-1-…' }
 
-/** Typical values, for display only. The commands that actually run are adapted to the node. */
+/** The typical path and commands, for display only. The commands that actually run are adapted to each node. */
 const rootDir = '/var/lib/docker'
 const stopEngineCommand = 'sudo systemctl stop docker.socket docker.service'
 const startEngineCommand = 'sudo systemctl start docker.socket docker.service'
@@ -177,12 +177,12 @@ const setupMachine = z.object({
   address: z.string().max(255),
   role: z.enum(['manager', 'worker']),
 })
-/** `setup` is the ID of the setup that holds the credentials and options. `machines` is for display only. */
+/** `setup` is the ID of the saved swarm setup, which has the credentials and options. `machines` is display-only. */
 const setupFields = { setup: z.string().min(1).max(64), machines: z.array(setupMachine).max(200).default([]) }
 const machineNames = (machines: readonly z.infer<typeof setupMachine>[]): string =>
   machines.length > 3 ? `${machines.length} servers` : machines.map(({ name }) => name).join(', ')
 
-/** Prepares the servers, creates a swarm on the first if there is none yet, and joins the others to it. */
+/** Prepares the servers and joins them to the swarm. If there is no swarm yet, creates it on the first server. */
 export const addMachines = describeAction(
   z.object({
     kind: z.literal('swarm.addMachines'),
@@ -275,7 +275,7 @@ export const changeSettings = describeAction(
   },
 )
 
-/** Flags for the changed settings, or for all if `from` is unknown. The CLI cannot remove external CAs. */
+/** Returns CLI flags for the changed settings, or for all settings if `from` is undefined. No flag removes an external CA. */
 function settingsFlags(from: SwarmSettings | undefined, to: SwarmSettings): string[] {
   const changed = (key: keyof SwarmSettings): boolean =>
     from === undefined || JSON.stringify(from[key]) !== JSON.stringify(to[key])
@@ -373,7 +373,7 @@ export const backUpSwarm = describeAction(
   z.object({
     kind: z.literal('swarm.backup'),
     node: reference,
-    /** Must be true if this is the only manager, because the swarm then has no manager for a few seconds. */
+    /** Confirms that the swarm may have no manager for a few seconds. Required when backing up the only manager. */
     consent: z.boolean().default(false),
   }),
   {
@@ -417,7 +417,7 @@ export const startEngine = describeAction(
 )
 
 /**
- * Updates a manager's address in the Raft state by having another node demote and promote it. This is needed
+ * Updates a manager's address in the Raft state by demoting and promoting the manager from another node. Needed
  * after restoring a backup on a different server, because the Raft state still has the old address.
  */
 export const renewAddress = describeAction(

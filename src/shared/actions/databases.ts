@@ -31,7 +31,7 @@ const accessFields = {
   passwordAs: passwordAs.optional(),
 }
 
-/** The password is generated at run time, so it never appears in an action. */
+/** Creates a database. Its password is generated when the action runs, so the action never contains it. */
 export const addDatabase = describeAction(
   z
     .object({
@@ -40,7 +40,7 @@ export const addDatabase = describeAction(
       engine: databaseEngine,
       /** Name of the service and network. The default has the form `shop-postgres`. */
       name: databaseName.optional(),
-      /** Must accept the same variables as the official image. Default: the newest supported version. */
+      /** The image must accept the same environment variables as the official one. Default: the newest supported version. */
       image: imageReference.optional(),
       /** Default: the node with the most free disk space. */
       node: reference.optional(),
@@ -59,7 +59,7 @@ export const addDatabase = describeAction(
   },
 )
 
-/** Attaches a database to an app by adding its network and variables. No other app may be attached to it. */
+/** Adds a database's network and environment variables to an app. The database must not belong to another app. */
 export const attachDatabase = describeAction(
   z.object({
     kind: z.literal('database.attach'),
@@ -115,7 +115,7 @@ export const upgradeDatabase = describeAction(
   },
 )
 
-/** Switches to the volume and image of a version that the database ran before. */
+/** Switches a database back to a previously used version, with that version's image and volume. */
 export const switchDatabase = describeAction(
   z.object({ kind: z.literal('database.switch'), service: reference, volume: volumeName }),
   {
@@ -126,7 +126,7 @@ export const switchDatabase = describeAction(
   },
 )
 
-/** Removes the volume of an inactive version. */
+/** Removes the volume of a database version that is no longer in use. */
 export const pruneDatabase = describeAction(
   z.object({ kind: z.literal('database.prune'), service: reference, volume: volumeName }),
   {

@@ -37,7 +37,7 @@ export interface OfferContext {
 
 interface OfferOn<Kind extends string, Target, Input> {
   readonly on: Kind
-  /** The text before the object's name, such as `Scale`. For the cluster, this is the entire label. */
+  /** The text before the object's name, such as `Scale`. For actions on the whole cluster, no name is appended. */
   readonly label: string
   /** Additional search terms. */
   readonly keywords?: string
@@ -62,7 +62,7 @@ export interface ActionDescription<Parsed, Input = Parsed> {
   resources?(request: Input): StackResources
   /** The button text before the target's name, such as `Change image of`. */
   verb(request: Input): string
-  /** Expects IDs to be resolved to names already. The result must not contain secrets. */
+  /** The IDs in `request` must already be replaced with names. The result must not contain secrets. */
   labels(request: Parsed): ActionLabels
   /** Commands to paste into a POSIX shell. Secrets are masked or read from stdin. */
   commands(request: Parsed): string[]
@@ -89,7 +89,7 @@ export function describeAction<Schema extends AnyAction>(
 /** The ID or name of a service, node or other object. */
 export const reference = z.string().trim().min(1).max(256)
 
-/** Confirms that a service may lose access to its volume data. If unset, such an action fails with `data.atRisk`. */
+/** Confirms that a service may lose access to its volume data. Without it, a risky action fails with `data.atRisk`. */
 export const acceptDataLoss = z.boolean().optional()
 
 /** Builds the labels for an action with a single target. */

@@ -6,7 +6,7 @@ import { describeAction, labelsFor, reference } from './describeAction.ts'
 
 export const DEFAULT_EXEC_TIMEOUT_SECONDS = 600
 export const MAX_EXEC_TIMEOUT_SECONDS = 86_400
-/** Replaces the command line wherever it must not be shown. */
+/** The placeholder that is displayed instead of a redacted command. */
 export const HIDDEN_COMMAND = '…'
 
 const MAX_COMMAND_LENGTH = 16_384

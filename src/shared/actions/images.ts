@@ -7,7 +7,7 @@ import { describeAction, labelsFor } from './describeAction.ts'
 /** The user must type this to include volumes in a prune. */
 export const volumesConfirmation = 'volumes'
 
-/** Selects all nodes that are ready at run time. A prune triggered by a node alert uses the affected nodes. */
+/** Selects all nodes that are ready when the action runs, or only the affected nodes if a node alert triggered a prune. */
 export const allNodes = '*'
 const formatNodes = (nodes: readonly string[]): string =>
   nodes.includes(allNodes) ? 'all nodes' : nodes.length === 1 ? (nodes[0] ?? '') : `${nodes.length} nodes`
@@ -41,7 +41,7 @@ export const freeSpace = describeAction(
       const where = formatNodes(nodes)
       return labelsFor('image')(where, `Freeing space on ${where}`, 'free space')
     },
-    // The exact images depend on each node, so the backend fills them in.
+    // The images to remove differ by node, so the backend adds them to the command.
     commands: ({ images, buildCache, keepHours }) => [
       ...(images === 'none'
         ? []

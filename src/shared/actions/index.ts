@@ -151,7 +151,7 @@ export const getAffectedResources = (actions: readonly ActionInput[]): StackReso
 /** The text before the target's name, such as `Scale`. */
 export const verbOf = (input: ActionInput): string => getDescription(input).verb(input)
 
-/** Expects IDs to be resolved to names already. */
+/** The IDs in `input` must already be replaced with names. */
 export const getActionLabels = (input: Action): ActionLabels => getDescription(input).labels(input)
 
 /** The equivalent docker commands, ready to paste into a POSIX shell. */

@@ -9,7 +9,7 @@ import { acceptDataLoss, describeAction, labelsFor, reference } from './describe
 
 const onNode = labelsFor('node')
 const role = z.enum(['manager', 'worker'])
-/** Other nodes drained in the same request. They cannot take over this node's tasks. */
+/** Other nodes that are drained in the same request, and therefore cannot take over this node's tasks. */
 const together = z.array(reference).max(10_000).optional()
 
 const toAvailability = (node: Pick<SwarmNode, 'id' | 'availability'>, to: 'active' | 'pause') =>
@@ -61,7 +61,7 @@ export const labelNode = describeAction(
   {
     verb: () => 'Change labels of',
     labels: ({ node }) => onNode(node, `Labeling ${node}`, 'change its labels'),
-    // Only the changes relative to `from`. Without `from`, every label is added and none is removed.
+    // The command lists only labels that differ from `from`. If `from` is omitted, it adds all labels.
     commands: ({ node, labels: to, from }) => {
       const { added, changed, removed } = labelChanges(from ?? {}, to)
       const flags = [
@@ -73,7 +73,7 @@ export const labelNode = describeAction(
   },
 )
 
-/** Promotes or demotes. A demotion that breaks the quorum is refused with `swarm.quorumAtRisk` unless forced. */
+/** Promotes or demotes a node. Unless forced, a demotion that would break quorum fails with `swarm.quorumAtRisk`. */
 export const changeRole = describeAction(
   z.object({
     kind: z.literal('node.role'),
@@ -147,8 +147,8 @@ export const drainNode = describeAction(
 )
 
 /**
- * Drains the node, connects to it to make it leave the swarm, and removes it. `force` immediately removes a
- * node that is down or not responding. A manager is demoted first, with the same quorum check as `node.role`.
+ * Drains the node, makes it leave the swarm, and removes it. With `force`, a node that is down or not responding
+ * is removed immediately. A manager is demoted first, with the same quorum check as `node.role`.
  */
 export const removeNode = describeAction(
   z.object({
@@ -156,7 +156,7 @@ export const removeNode = describeAction(
     node: reference,
     force: z.boolean().default(false),
     together,
-    /** The original role, set by the backend to recognize a removal that was interrupted after the demotion. */
+    /** The node's original role. The backend sets it to detect a removal that was interrupted after demoting a manager. */
     was: role.optional(),
     acceptDataLoss,
   }),
@@ -218,7 +218,7 @@ export const openPort = describeAction(
         `Opening ${port} on ${node}`,
         `open ${port} to the other nodes${lasting ? ' permanently' : ''}`,
       ),
-    // The commands depend on the node's firewall.
+    // No commands are listed here, because they depend on which firewall the node uses.
     commands: () => [],
   },
 )

@@ -14,7 +14,7 @@ export const createPreview = describeAction(
     /** Set either `branch` or `pullRequest`. */
     branch: z.string().trim().min(1).max(300).optional(),
     pullRequest: z.number().int().min(1).optional(),
-    /** The commit that was reviewed. The action is rejected if it is no longer the latest. */
+    /** The commit that the user reviewed. The action is rejected if a newer commit has been pushed since. */
     commit: z
       .string()
       .regex(/^[0-9a-f]{7,40}$/)

@@ -69,7 +69,7 @@ const createCommands = (
 
 const describeRotate = (kind: Kind, name: string): ActionLabels =>
   labelsFor(kind)(name, `Rotating ${name}`, 'create a new version and switch every service to it')
-/** Uses placeholders, because only the preview knows the services and the new name. */
+/** The commands contain placeholders, because the affected services and the new name are unknown until the preview. */
 const rotateCommands = (kind: Kind, name: string): string[] => [
   shellLine(['docker', kind, 'create', `${name}_new`, '-']),
   `docker service update --${kind}-rm ${name} --${kind}-add source=${name}_new,target=… SERVICE`,

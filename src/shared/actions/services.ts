@@ -18,7 +18,7 @@ export const scaleService = describeAction(
     kind: z.literal('service.scale'),
     service: reference,
     replicas: replicaCount,
-    /** The count that the user saw. If it has changed since, the action is rejected with `engine.conflict`. */
+    /** The replica count that the user last saw. If the current count differs, the action fails with `engine.conflict`. */
     from: replicaCount.optional(),
     stackFile,
     acceptDataLoss,
@@ -62,12 +62,12 @@ export const changeImage = describeAction(
     service: reference,
     image: imageReference,
     from: z.string().optional(),
-    /** Sends registry credentials instead of keeping the service's current ones. */
+    /** If true, sends registry credentials, like `--with-registry-auth`. Otherwise the service keeps its current ones. */
     withRegistryAuth: z.boolean().default(false),
     stackFile,
     /**
-     * Ignores `image` and updates from the service's current tag. `build` resolves the same tag to its latest
-     * digest. `patch` and `minor` also allow a newer version.
+     * If set, `image` is ignored and the new image is derived from the service's current tag. `build` uses the latest
+     * digest of that tag. `patch` and `minor` also allow a newer patch or minor version.
      */
     newest: z.enum(['build', 'patch', 'minor']).optional(),
     /** Images to skip. An automation rule adds an image here if deploying that image failed or was rolled back. */
@@ -106,7 +106,7 @@ export const changeImage = describeAction(
 /** Keeps the last path segment and the tag, which is enough to tell two versions apart. */
 const shortImage = (image: string): string => image.replace(/@.*$/, '').replace(/^.*\//, '')
 
-/** Finds edited mounts. They keep options that the displayed command omits, such as NFS options. */
+/** Finds edited mounts. The update preserves their other options (such as NFS), but the displayed command does not. */
 const changedMounts = (change: ServiceChange): MountSetting[] =>
   change.field !== 'mounts'
     ? []
@@ -128,7 +128,7 @@ export const editService = describeAction(
     kind: z.literal('service.edit'),
     service: reference,
     changes: z.array(serviceChange).min(1, 'Change a setting first.').max(2000),
-    /** Sends registry credentials instead of keeping the service's current ones. */
+    /** If true, sends registry credentials, like `--with-registry-auth`. Otherwise the service keeps its current ones. */
     withRegistryAuth: z.boolean().default(false),
     stackFile,
     acceptDataLoss,

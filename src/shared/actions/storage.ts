@@ -22,10 +22,10 @@ const volumeFields = {
   driver: z.string().trim().min(1).default('local'),
   options: volumeOptions,
   labels: labels.default({}),
-  /** The profile whose stored password replaces a masked one (`password=…`) in the options. */
+  /** The saved network share that provides the real password if the options contain a masked one (`password=…`). */
   profile: z.string().optional(),
 }
-/** Also writes the change into the file of each service's stack, so that the next deploy keeps it. */
+/** Also writes the change to the affected stack files, so that the next deploy does not revert it. */
 const stackFile = z.boolean().default(true)
 type Options = Readonly<Record<string, string>>
 
@@ -107,7 +107,7 @@ export const migrateVolume = describeAction(
      * accident.
      */
     copy: z.boolean().optional(),
-    /** IDs of the nodes to copy from. If the new volume is a network share, data from several nodes would mix. */
+    /** IDs of the nodes to copy from. Use this to avoid mixing data from several nodes on one network share. */
     copyFrom: z.array(node).max(500).optional(),
     /** An image with a shell and cp. Required for `copy`. */
     image: z.string().trim().optional(),
@@ -129,7 +129,7 @@ export const migrateVolume = describeAction(
   },
 )
 
-/** Adds a mount to a service. Without options, each node uses its existing volume or creates a local one. */
+/** Mounts a volume in a service. Without driver options, each node uses its existing volume or creates a local one. */
 export const mountVolume = describeAction(
   z.object({
     kind: z.literal('volume.mount'),

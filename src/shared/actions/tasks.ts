@@ -14,7 +14,7 @@ export const replaceTask = describeAction(
     resources: ({ service }) => toStackResources('service', service),
     verb: () => 'Replace a task of',
     labels: ({ service, task }) => labelsFor('service')(service, `Replacing ${task}`, `replace task ${task}`),
-    // Only the manager knows the container ID, so the backend fills it in.
+    // A placeholder. The backend builds the real command after it gets the container ID from the manager.
     commands: ({ task }) => [`# docker stop: the container of ${task}, on its node`],
   },
 )

@@ -1,4 +1,5 @@
-// Names app previews and stores their state in service labels: a marker on each preview and settings on its app.
+// Generates names for app previews and stores preview state in service labels. A label on each preview identifies
+// it as a preview, and a label on the parent app holds the preview settings.
 import { z } from 'zod'
 import { getDatabaseResources } from '../databases/databaseRecord.ts'
 import { parseJsonLabel } from '../swarm/jsonLabel.ts'
@@ -66,7 +67,7 @@ function matchesPattern(pattern: string, branch: string): boolean {
 export const previewsOf = <T extends Pick<Service, 'labels'>>(app: string, services: Iterable<T>): T[] =>
   [...services].filter(({ labels }) => readPreviewMark(labels)?.of === app)
 
-/** Forks are compared by pull request number, because their branch names can collide. */
+/** Whether two previews have the same source. For forks, compares pull request numbers, as branch names can collide. */
 export const isSameOrigin = (one: PreviewMark, other: PreviewMark): boolean =>
   one.isFork || other.isFork
     ? one.pullRequest?.number === other.pullRequest?.number
@@ -76,11 +77,11 @@ export const isSameOrigin = (one: PreviewMark, other: PreviewMark): boolean =>
 export const originOf = ({ branch, pullRequest }: Pick<PreviewMark, 'branch' | 'pullRequest'>): string =>
   pullRequest === null ? branch : `#${pullRequest.number}`
 
-/** Matches the names from `volumesFor`. These volumes are removed along with the preview. */
+/** Whether the volume was created for the preview by `volumesFor`. Such volumes are removed with the preview. */
 export const isPreviewVolume = (preview: string, volume: string): boolean =>
   volume.startsWith(`${preview}-data`) && /^\d*$/.test(volume.slice(`${preview}-data`.length))
 
-/** Service names are limited to 63 characters, and the pre-deploy job adds 15. */
+/** Service names are limited to 63 characters, and the name of the pre-deploy job is 15 longer than the app's name. */
 const MAX_NAME_LENGTH = 48
 
 export interface PreviewNames {
@@ -91,7 +92,7 @@ export interface PreviewNames {
 
 /**
  * The name and domain of a new preview, such as `shop-preview-search` at `search.shop.example`. If they are too
- * long or already taken, a hash is appended: a branch named `api` must not capture `api.shop.example`.
+ * long or already taken, a hash is appended, so that a branch named `api` cannot take over `api.shop.example`.
  * @param domain the app's domain, or empty if it has none
  */
 export function previewNames(
@@ -116,7 +117,7 @@ export function previewNames(
           ([key, rule]) => key.endsWith('.rule') && rule.includes(`\`${plain.domain}\``),
         )),
   )
-  // These suffixes are reserved for another preview's canary and HTTP router.
+  // Names ending in `-next` or `-http` could collide with the canary or HTTP router of another preview.
   const isValid = plain.name.length <= MAX_NAME_LENGTH && !/-(?:next|http|)$/.test(plain.name)
   if (isValid && !isTaken) return plain
   const short = truncate(slug, MAX_NAME_LENGTH - prefix.length - 7)
@@ -140,7 +141,7 @@ const dataUrlPattern =
 
 const guessDataVariables = (env: Readonly<Record<string, string>>): string[] =>
   Object.entries(env).flatMap(([name, value]) =>
-    // Ignore local file paths, because a preview does not share its container's files with the app.
+    // Skip local file paths, such as SQLite files, because a preview cannot reach the files in the app's container.
     (dataNamePattern.test(name) || dataUrlPattern.test(value)) &&
     !/^(?:sqlite3?:|file:|\.?\/(?!run\/secrets\/))/i.test(value)
       ? [name]

@@ -42,7 +42,7 @@ const appRecordSchema = z.object({
   registry: z.string().default(''),
   /** An HTTP path, a command, `port`, or empty for no health check. If omitted, a check is chosen to suit the image. */
   healthCheck: z.string().optional(),
-  /** The names of the build secrets. Their values must be stored in the Swarmdeck instance that deploys. */
+  /** The names of the build secrets. Any Swarmdeck instance that deploys the app must have their values stored. */
   buildSecrets: z.array(z.string()).default([]),
   /** The Dockerfile stage to build. Default: the last stage. */
   target: z.string().optional(),
@@ -90,12 +90,12 @@ const canarySchema = z.object({
   since: z.iso.datetime(),
   /** Whether the canary's share of traffic increases automatically. */
   grows: z.boolean().default(false),
-  /** Error lines per minute in the current version before the canary got traffic. Null if unknown. */
+  /** The current version's rate of error log lines per minute, before the canary got traffic. Null if unknown. */
   errorsBefore: z.number().nullable().default(null),
   /** The reason for an automatic traffic rollback, or empty if there was none. */
   wentBack: z.string().default(''),
 })
-/** Stored on the service that runs an app's next version alongside the current one. */
+/** The state of a canary release, stored in a label on the canary service. */
 export type CanaryRecord = z.infer<typeof canarySchema>
 export const readCanaryRecord = (labels: Readonly<Record<string, string>>): CanaryRecord | null =>
   parseJsonLabel(canarySchema, labels[canaryKey])
@@ -113,7 +113,7 @@ export const weightKey = (app: string): string => `traefik.http.services.${app}.
 const weightOf = (app: string, { labels, desired }: Pick<Service, 'labels' | 'desired'>): number =>
   Number(labels[weightKey(app)] ?? 1) * Math.max(1, desired)
 
-/** Per-task weights that send `percent` of all requests to the next version. */
+/** Returns the per-task Traefik weights that send `percent` of all requests to the canary. */
 export function weightsFor(
   percent: number,
   { present: current, next: canaryTasks }: { readonly present: number; readonly next: number },
@@ -126,7 +126,7 @@ const gcd = (a: number, b: number): number => (b === 0 ? a : gcd(b, a % b))
 
 /**
  * Returns the repository's latest commit, or null if that commit is already running or was the last one built.
- * Older versions are ignored, because a force push can reset the branch to one of them.
+ * A commit that was built earlier still counts as new, because a force push can reset the branch to it.
  */
 export function newCommitOf(
   { versions, current }: Pick<App, 'versions' | 'current'>,

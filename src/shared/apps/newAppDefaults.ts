@@ -6,8 +6,8 @@ import { isTraefik, readProxySettings } from './proxyService.ts'
 const MAX_DEFAULT_REPLICAS = 3
 
 /**
- * Returns one replica per available node, up to the maximum. Returns 1 if the app has volumes, which pin it to
- * a node, or if it stores data in files, because each task would then have different data.
+ * Returns one replica per available node, up to `MAX_DEFAULT_REPLICAS`. An app with volumes gets one replica,
+ * because it is pinned to a node. So does an app that stores data in files, which tasks cannot share.
  */
 export const defaultReplicas = (
   nodes: ReadonlyArray<Pick<SwarmNode, 'state' | 'availability'>>,

@@ -32,7 +32,7 @@ export const findStages = (text: string): string[] =>
     ([, name = '']) => name,
   )
 
-/** Returns a production stage if the last stage is for development. Otherwise empty, meaning the last stage. */
+/** If the last stage is for development, returns a production stage. Otherwise returns '' to build the last stage. */
 export function defaultStage(stages: readonly string[]): string {
   const isDevStage = /^(?:dev|debug|test|lint|ci)/i.test(stages.at(-1) ?? '')
   return isDevStage ? (stages.findLast((name) => /^(?:prod|release|final|run)/i.test(name)) ?? '') : ''

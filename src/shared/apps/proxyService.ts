@@ -19,12 +19,12 @@ export const proxyNetwork = {
 
 export const isTraefik = (image: string): boolean => /(?:^|\/)traefik(?:[:@]|$)/.test(image)
 
-/** Traefik before 2.11.31 and 3.6.1 finds no services on Docker Engine 29, which rejects its old API version. */
+/** Docker Engine 29 rejects the API version used by Traefik before 2.11.31 and 3.6.1, so Traefik finds no services. */
 export function isTooOldFor(engineVersion: string, image: string): boolean {
   const [, major, minor, patch] = /traefik:v?(\d+)\.(\d+)(?:\.(\d+))?/.exec(image)?.map(Number) ?? []
   if (major === undefined || minor === undefined || !(parseInt(engineVersion, 10) >= 29)) return false
   const [lastMinor, lastPatch] = major === 2 ? [11, 30] : [6, 0]
-  // A tag such as `v3.6` could be any patch release, so it is not reported.
+  // A tag such as `v3.6` could be any patch release, so it does not count as too old.
   const isAffectedPatch = minor === lastMinor && patch !== undefined && patch <= lastPatch
   return major < 2 || (major <= 3 && (minor < lastMinor || isAffectedPatch))
 }
@@ -56,7 +56,7 @@ export function proxyArgs({ email, staging, redirect, domain }: ProxySettings): 
     '--providers.swarm.endpoint=unix:///var/run/docker.sock',
     '--providers.swarm.exposedByDefault=false',
     `--providers.swarm.network=${proxyNetwork.name}`,
-    // Docker waits 2 seconds before stopping a task. Traefik must stop routing to the task by then.
+    // Refresh every second, because Traefik must stop routing to a task within the 2 seconds before Docker stops it.
     '--providers.swarm.refreshSeconds=1',
     '--providers.providersThrottleDuration=0',
     // Connections to a removed task hang instead of being refused. Time out quickly to try another task.
@@ -78,7 +78,7 @@ export function proxyArgs({ email, staging, redirect, domain }: ProxySettings): 
 
 const optionName = (arg: string): string => (arg.split('=')[0] ?? arg).toLowerCase()
 
-/** A read timeout that is already set may be the user's choice, so it is kept. */
+/** Returns the Traefik arguments for `settings`. Keeps any existing read timeout, since the user may have set it. */
 const desiredArgs = (args: readonly string[], settings: ProxySettings): string[] =>
   proxyArgs(settings).map((arg) =>
     READ_TIMEOUT_ARGS.includes(arg)

@@ -1,4 +1,4 @@
-// A replica bar, or the number of completions for a job.
+// Shows a service's running and desired replicas as a bar. For a job, shows the number of completed tasks.
 import type { Service } from '../../../shared/model/service.ts'
 import { ReplicaBar } from '../../ui/ReplicaBar.tsx'
 

@@ -13,7 +13,7 @@ export interface TaskTableProps {
   /** Null while loading. */
   readonly tasks: readonly Task[] | null
   readonly showStopped: boolean
-  /** `service` hides the Service column and `node` hides the Node column, because all rows have the same value. */
+  /** The column to hide, because all listed tasks belong to the same service or run on the same node. */
   readonly of: 'service' | 'node'
   /** The title and description of the empty state. */
   readonly emptyText?: readonly [string, string]

@@ -16,7 +16,7 @@ import { ServiceReplicas } from './ServiceReplicas.tsx'
 import { formatMode, formatPortList, getScaleDisabledReason } from './serviceHelpers.ts'
 import classes from './ServicesPage.module.css'
 
-/** The order for filters and sorting. Statuses that need attention come first. */
+/** The order of statuses in filters and when sorting. Statuses that need attention come first. */
 export const statusOrder = [
   'Down',
   'Crash looping',

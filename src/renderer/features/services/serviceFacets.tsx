@@ -21,7 +21,7 @@ const nodesOfTasks = memoize((tasks: readonly Task[], nodes: ClusterSnapshot['no
   return [...names]
 })
 
-/** A service matches a node if one of its tasks is running or starting there. */
+/** In the node filter, a service matches if it has a task that is running or starting on the selected node. */
 export function serviceFacets({
   tasksByService,
   nodesById,

@@ -25,9 +25,9 @@ export interface TaskColumnsInput extends Pick<ClusterSnapshot, 'nodesById' | 's
   readonly connectionId: string
   /** IDs of stopped tasks that have been replaced. */
   readonly past: ReadonlySet<string>
-  /** `service` hides the Service column and `node` hides the Node column, because all rows have the same value. */
+  /** The column to hide, because all listed tasks belong to the same service or run on the same node. */
   readonly of: 'service' | 'node'
-  /** The metrics used to sort the usage columns. They cover the service or node in `tasksOf`. */
+  /** The task metrics that the usage columns are sorted by, for the service or node given in `tasksOf`. */
   readonly settled: ThrottledMetrics
   readonly tasksOf: TaskScope | null
 }

@@ -20,8 +20,8 @@ export function taskRank(task: Task, replacedTaskIds: ReadonlySet<string>): numb
 }
 
 /**
- * Returns the IDs of all stopped tasks except the newest in each slot (or on each node, for a global service).
- * A failed task with no replacement still counts as current, and so does a task whose node is down.
+ * Returns the IDs of stopped tasks that have a newer task in the same slot (for a global service, on the same
+ * node). A failed task without a replacement is not included, and neither is a task whose node is down.
  */
 export function findReplacedTasks(tasks: readonly Task[]): ReadonlySet<string> {
   const newestBySlot = new Map<string, Task>()

@@ -25,7 +25,7 @@ const exitedContainer = z.object({
 export interface ContainerExit {
   /** Set if the container was killed for exceeding its memory limit. */
   readonly memory: { readonly limit: number; readonly remedy: PlacementRemedy } | null
-  /** The last output if the container failed its health check, such as `exit 1: connection refused`. */
+  /** The output of the last health check, such as `exit 1: connection refused`. Set only if the check failed. */
   readonly healthCheck: string | null
 }
 

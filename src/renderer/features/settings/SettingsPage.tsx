@@ -94,7 +94,7 @@ function Appearance() {
   )
 }
 
-/** Lists saved Git credentials so that the user can remove them. They are added when a repository requires them. */
+/** Lists saved Git credentials for removal. Credentials are added elsewhere, when a repository asks for them. */
 function GitCredentials() {
   const client = useClient()
   const cache = useQueryClient()

@@ -9,7 +9,7 @@ import classes from './Setup.module.css'
 export interface CommandDisclosureProps {
   readonly children: ReactNode
   readonly commands: readonly string[]
-  /** Describes the commands in screen reader labels. */
+  /** A name for the commands, used in screen reader labels. */
   readonly subject: string
   /** Explains what the commands change and how to undo it. */
   readonly note?: string

@@ -5,7 +5,7 @@ import { hexagonPath } from '../../ui/hexagon.ts'
 import { useStartSetup } from './useStartSetup.ts'
 import classes from '../welcome/WelcomePage.module.css'
 
-/** @param isFirst true if no cluster is saved yet, in which case the demo button is the primary one */
+/** @param isFirst true if no cluster is saved yet. The page then emphasizes the demo button instead of this banner. */
 export function NewSwarmBanner({ isFirst = false }: { readonly isFirst?: boolean }) {
   const { start, busy } = useStartSetup()
   return (

@@ -90,7 +90,7 @@ interface StepProps {
 function Step({ id, number, current, title }: StepProps) {
   const { setup } = useSetup()
   const kind = id === current ? 'now' : id === 'machines' ? 'done' : 'ahead'
-  // Only earlier steps are links. To go forward, the user must click the button that saves the addresses.
+  // Only earlier steps are links, because skipping ahead would bypass the button that saves the server addresses.
   const canOpen = id === 'machines' && id !== current && pageOf(setup, id) === id
   const content = (
     <>

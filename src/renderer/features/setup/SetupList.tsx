@@ -1,4 +1,4 @@
-// Lists unfinished setups, and finished ones that still store an unlock key.
+// Lists swarm setups that are unfinished or that still store the swarm's unlock key.
 import { ActionIcon, Button, Tooltip } from '@mantine/core'
 import { IconTrash } from '@tabler/icons-react'
 import { queryOptions, useQuery, useQueryClient } from '@tanstack/react-query'

@@ -21,7 +21,7 @@ export function machineHost({ way: route }: SetupMachine): string {
   }
 }
 
-/** Names by server ID. Uses the hostname once it is known, and adds the address if it is not unique. */
+/** Maps server IDs to display names. Uses the hostname once known, plus the address if hostnames are duplicated. */
 export function machineNames(setup: Setup): ReadonlyMap<string, string> {
   const reported = new Map(setup.checks.map((each) => [each.machineId, each.facts?.hostname]))
   const hostnames = new Map(
@@ -53,7 +53,7 @@ export function formatLogin(machine: SetupMachine, shared: SharedLogin): string 
   return `${route.user}@${host}${port}${jumpHosts.length === 0 ? '' : ` through ${jumpHosts.join(', ')}`}`
 }
 
-/** Entries that point to the same server have the same key, regardless of the user name. */
+/** Returns a key for detecting duplicate servers. The key ignores the SSH username. */
 export function machineKey(machine: SetupMachine, shared: SharedLogin): string {
   const route = machineEndpoint(machine, shared)
   if (route.kind === 'local') return `local ${route.socket}`

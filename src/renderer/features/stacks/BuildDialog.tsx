@@ -82,7 +82,7 @@ export function BuildDialog(props: BuildDialogProps) {
       }),
     )
   if (stagedContext !== null) return <ConfirmBuild {...props} form={values} held={stagedContext} />
-  // Variables saved with the last deploy arrive as `${NAME}` placeholders, so the user must enter them again.
+  // Values saved with the last deploy are redacted as `${NAME}`, so the user must enter these build arguments again.
   const redactedArgs = Object.entries(parseKeyValueLines(values.args)).flatMap(([key, value]) =>
     build?.args[key] === value && /\$\{\w+\}/.test(value) ? [key] : [],
   )

@@ -12,7 +12,7 @@ import classes from './StacksPage.module.css'
 
 export interface InactiveStacksProps {
   readonly connectionId: string
-  /** Stack names. The removed stacks are refetched when this list changes. */
+  /** The names of the running stacks. When they change, the list of removed stacks is fetched again. */
   readonly runningStacks: readonly string[]
 }
 const MAX_STACKS_SHOWN = 3

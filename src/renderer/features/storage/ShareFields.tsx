@@ -28,7 +28,7 @@ export function ShareFields({ connectionId, form, errors, onChange, hasPassword 
       onChange({ [name]: event.currentTarget.value }),
     ...plainText,
   })
-  // Split a typed address on blur, not while typing, because a partial address such as `nas:/` already parses.
+  // Split a full share address into fields on blur. Splitting while typing would trigger too early, at `nas:/`.
   const typedAddress = fieldsFromAddress(form.server)
   return (
     <div className={classes.form}>

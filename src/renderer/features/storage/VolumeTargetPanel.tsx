@@ -25,9 +25,9 @@ type Options = Readonly<Record<string, string>>
 export interface VolumeTargetPanelProps {
   /** Null until the share form is valid. */
   readonly options: Options | null
-  /** The share profile whose saved password replaces the masked password in `options`. */
+  /** The saved network share that provides the real password, because the password in `options` is masked. */
   readonly profile: string | undefined
-  /** The typed password, which becomes a stack variable. */
+  /** The password that the user entered. In a stack, it is stored as a variable. */
   readonly password: string
   /** Set if the share is untested or failed its test. */
   readonly warning?: string | null

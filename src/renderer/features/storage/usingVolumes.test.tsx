@@ -1,4 +1,4 @@
-// Using a volume in a stack file or a service, and showing a stack's failed mounts.
+// Tests adding a volume to a stack file or a service, and showing a stack's failed mounts.
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { parse } from 'yaml'

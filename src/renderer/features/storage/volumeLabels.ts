@@ -64,7 +64,7 @@ export function sourceOf({ on, services }: Volume): string | null {
   return shareAddress(options) ?? mountOption(options, 'addr')
 }
 
-/** Returns the distinct data locations. A share counts once, however many nodes mount it. */
+/** Returns the distinct locations of a volume's data. A network share counts once, even if several nodes mount it. */
 export const getDataLocations = (
   on: ReadonlyArray<Pick<NodeVolume, 'nodeId' | 'driver' | 'options'>>,
 ): string[] => [
@@ -76,7 +76,7 @@ export const getDataLocations = (
   ),
 ]
 
-/** For example, `12 GiB of 2 TiB free`. Null unless it is a mounted share. */
+/** For example, `12 GiB of 2 TiB free`. Null if the volume is not a mounted network share. */
 export const freeSpaceLabel = ({ space }: Volume): string | null =>
   space === undefined
     ? null

@@ -274,7 +274,7 @@ interface TaskHistoryProps {
   readonly tasks: readonly Task[] | null
 }
 
-/** The tasks that ran in one slot, newest first, plus the last log lines of those that exited. */
+/** Lists the tasks that ran in one slot, newest first, with the last log lines of the exited tasks. */
 function TaskHistory({ service, name, tasks }: TaskHistoryProps) {
   const hasExits = useMemo(() => tasks?.some(({ phase }) => phase === 'failed') ?? false, [tasks])
   return (

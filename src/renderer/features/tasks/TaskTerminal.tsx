@@ -39,7 +39,8 @@ export function TaskTerminal({ connectionId, task }: TaskTerminalProps) {
   const [error, setError] = useState<AppErrorData | null>(null)
   const [isSearching, setSearching] = useState(false)
   const activeTerminal = terminals?.find(({ id }) => id === pageTerminalId) ?? null
-  // Remember the last displayed terminal, to distinguish a closed terminal from a new one that is not listed yet.
+  // A terminal that is missing from the list was either closed or is still opening. If it has already been
+  // displayed, it was closed.
   const [lastShownId, setLastShownId] = useState<string | null>(null)
   if (activeTerminal !== null && activeTerminal.id !== lastShownId) setLastShownId(activeTerminal.id)
   const isClosed = activeTerminal === null && lastShownId !== null && lastShownId === pageTerminalId

@@ -1,5 +1,5 @@
-// Estimates the current CPU usage of each process. `ps` reports only total CPU time in whole seconds, so two
-// readings are compared. Until they are far enough apart, the lifetime average is used.
+// Estimates the current CPU usage of each process from the difference between two `ps` readings, because `ps`
+// reports only total CPU time in whole seconds. Until enough time has passed, the lifetime average is used.
 import type { ContainerProcess } from '../../../shared/model/process.ts'
 
 export interface ProcessReading {
@@ -12,7 +12,7 @@ export interface ProcessReading {
 const MIN_INTERVAL_MS = 9_000
 export const WINDOW_MS = 20_000
 
-/** Appends a reading and drops readings that are outside the window. */
+/** Appends a reading and drops readings older than `WINDOW_MS`. */
 export const withReading = (
   readings: readonly ProcessReading[],
   next: ProcessReading,
@@ -21,7 +21,7 @@ export const withReading = (
   next,
 ]
 
-/** Percent of one core, by PID. Null if unknown. */
+/** Returns each PID's CPU usage as a percentage of one core, or null if its usage is unknown. */
 export function processLoads(readings: readonly ProcessReading[]): ReadonlyMap<number, number | null> {
   const last = readings.at(-1)
   return new Map(last?.processes.map((each) => [each.pid, loadOf(each, last.at, readings)]) ?? [])

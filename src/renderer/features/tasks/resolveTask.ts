@@ -1,5 +1,5 @@
-// Resolves the task reference in a URL. It is either a task ID or a slot, which remains valid when the task in
-// that slot is replaced.
+// Resolves the task in a URL, which is given as a task ID or a slot. A URL with a slot keeps working after the
+// task is replaced.
 import type { Task } from '../../../shared/model/task.ts'
 
 /** The key that a task shares with its replacement: the slot, or the node for a global service. */

@@ -104,7 +104,7 @@ interface Uploader {
   readonly tasks: Pick<Client['tasks'], 'upload' | 'uploadPiece' | 'uploadEnd' | 'uploadCancel'>
 }
 
-/** @returns the names that already exist. If there are any, nothing was uploaded. */
+/** @returns the names of files that already exist in the container. If there are any, nothing is uploaded. */
 export async function sendFiles(
   client: Uploader,
   asked: TaskRef & { readonly folder: string; readonly replace: boolean },

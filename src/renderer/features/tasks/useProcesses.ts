@@ -12,7 +12,7 @@ const POLL_INTERVAL_MS = 3_000
 export interface Processes {
   /** Null while loading. */
   readonly list: readonly ContainerProcess[] | null
-  /** Percent of one core by PID. */
+  /** Each PID's CPU usage as a percentage of one core. */
   readonly loads: ReadonlyMap<number, number | null>
   readonly error: AppErrorData | null
   readonly refetch: () => void

@@ -1,4 +1,4 @@
-// The dialog that runs a command: the action that its fields produce, and the result that it shows.
+// Tests which action the command dialog submits, and how it shows the result.
 import { MantineProvider } from '@mantine/core'
 import { cleanup, render, screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'

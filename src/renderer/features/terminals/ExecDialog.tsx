@@ -1,4 +1,4 @@
-// Runs a command in a service and shows its result, or creates a rule that runs it.
+// A dialog that runs a command in a service's containers, or creates an automation rule for the command.
 import { Button, Checkbox, Group, NumberInput, Select, Textarea, TextInput } from '@mantine/core'
 import { useMutation } from '@tanstack/react-query'
 import { useState } from 'react'

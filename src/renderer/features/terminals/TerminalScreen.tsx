@@ -273,7 +273,7 @@ function askToOpen(address: string): void {
   ))
 }
 
-/** The headless terminal in the main process already answers device and cursor queries. This prevents a second reply. */
+/** Stops xterm from replying to device and cursor queries, because the main process already replies to them. */
 function suppressQueryReplies({ parser }: Xterm): void {
   const handled = () => true
   for (const prefix of [undefined, '?'] as const)

@@ -53,7 +53,7 @@ function FontSize() {
   )
 }
 
-/** Shows all options regardless of the input, and does not open on focus. */
+/** Makes the dropdown list all options without filtering, and keeps it closed when the field gets focus. */
 const autocompleteProps = {
   openOnFocus: false,
   filter: ({ options }: { options: ComboboxParsedItem[] }) => options,

@@ -59,7 +59,7 @@ export function changeDock(change: Partial<Dock>): void {
   }
 }
 
-/** Opens the dock and shows the terminal in place of `inPlaceOf`, or in the first pane. */
+/** Opens the dock and shows the terminal. It replaces the terminal `inPlaceOf`, or by default the first visible one. */
 export function showTerminal(id: string, inPlaceOf: string | null = null): void {
   const { shown } = dock.get()
   const paneIndex = Math.max(0, inPlaceOf === null ? 0 : shown.indexOf(inPlaceOf))

@@ -17,7 +17,7 @@ export function createInputQueue(
         await send(chunk)
       }
     } catch (error) {
-      // Discard pending input. Sending it later would surprise the user.
+      // Discard the queued input after a failure, because sending it later could run commands unexpectedly.
       pendingInput = ''
       onFailure(error)
     } finally {

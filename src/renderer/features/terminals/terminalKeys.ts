@@ -19,7 +19,7 @@ export const isShortcut = (event: KeyboardEvent, onMac = isMac): boolean =>
 
 export const isFocusSwitch = (event: KeyboardEvent): boolean => event.key === 'F6'
 
-/** Maps Ctrl (⌘ on a Mac) with plus, minus or zero to 1, -1 or 0. Null for any other key. */
+/** Returns the font size step: 1 for Ctrl+plus, -1 for Ctrl+minus, 0 for Ctrl+0, and null otherwise. Macs use ⌘. */
 export function fontStep(event: KeyboardEvent): number | null {
   const isCommand = isMac ? event.metaKey && !event.ctrlKey : event.ctrlKey && !event.metaKey
   if (!isCommand || event.altKey) return null
@@ -38,7 +38,7 @@ export const searchKeys: string = isMac ? '⌘F' : 'Ctrl+Shift+F'
 export const isCopy = (event: KeyboardEvent, hasSelection: boolean): boolean =>
   !isMac && event.ctrlKey && !event.altKey && event.code === 'KeyC' && (event.shiftKey || hasSelection)
 
-/** The browser handles pasting. Plain Ctrl+V goes to the shell, except on Windows, where users expect it to paste. */
+/** Whether the browser should paste. Ctrl+V without Shift pastes only on Windows; elsewhere it goes to the shell. */
 export const isPaste = (event: KeyboardEvent): boolean =>
   event.ctrlKey &&
   !event.altKey &&

@@ -2,7 +2,7 @@
 import type { ITheme } from '@xterm/xterm'
 import { roles, type Role } from '../../theme/colorRoles.ts'
 
-/** @param isSearching true during a search, when the selected match must stay visible although xterm lacks focus */
+/** @param isSearching if true, the selection (the current match) stays visible while the terminal is unfocused */
 export function getTerminalTheme(scheme: 'light' | 'dark', isSearching = false): ITheme {
   const color = (role: Role): string => roles[role][scheme]
   const isDark = scheme === 'dark'

@@ -91,7 +91,7 @@ function NodeCard({ row, node, topology, layout, focus }: NodeProps) {
   const name = fitText(row.name, textWidth - 34, 13, 600, 'middle')
   const status = node === undefined ? null : nodeStatus(node)
   const top = row.y + (isTall ? row.height / 2 - 13 : row.height / 2 - 3)
-  // If a service is selected, name its tasks on this node.
+  // If one service is selected, show the names of its tasks on this node.
   const matching =
     focus !== null && focus.onlyOnNodes === null && focus.chosen.size === 1
       ? tasks.filter(({ serviceId }) => focus.chosen.has(serviceId))

@@ -1,4 +1,4 @@
-// The bar below the map with the selection's summary and actions. It stays visible without a selection.
+// The bar below the topology map that describes the selected item and offers actions. It is always visible.
 import { Button } from '@mantine/core'
 import { Link } from 'react-router'
 import { address } from '../../api/addresses.ts'

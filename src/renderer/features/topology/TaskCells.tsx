@@ -28,7 +28,7 @@ export interface TaskCellsProps {
   readonly fromRight?: boolean
 }
 
-/** Cells shrink to a radius of 3.4 px before they are replaced by a bar. */
+/** If the hexagons do not fit even at the minimum radius of 3.4 px, a bar is drawn instead. */
 export function TaskCells({ tasks, focus, x, y, width, height, radius, fromRight = false }: TaskCellsProps) {
   if (tasks.length === 0) return null
   const sizes = [radius, radius * 0.75, 4.4, 3.4].filter((size) => size <= radius)

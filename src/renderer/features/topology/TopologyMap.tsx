@@ -32,7 +32,7 @@ export const TopologyMap = memo(function TopologyMap(props: TopologyMapProps) {
   const tabStop =
     selectedKey !== null && all.includes(selectedKey) ? selectedKey : (layout.order[1]?.[0] ?? all[0])
   const shouldMoveFocus = useRef(false)
-  // After an arrow key changes the selection, move the focus to it.
+  // After an arrow key changes the selection, focus the newly selected item.
   useLayoutEffect(() => {
     if (!shouldMoveFocus.current) return
     shouldMoveFocus.current = false

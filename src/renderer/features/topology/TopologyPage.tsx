@@ -131,7 +131,7 @@ function MapView({ topology, facets, end }: ViewProps) {
 
   const [area, areaWidth, areaHeight] = useSize()
   const [width, availableHeight] = [areaWidth ?? 0, areaHeight ?? 0]
-  // Ignore small height changes, so that the map does not jump when the tray appears or disappears.
+  // Ignore small height changes, so that the map does not jump when the operations tray opens or closes.
   const [stableHeight, setHeight] = useState(availableHeight)
   const height = Math.abs(availableHeight - stableHeight) > TRAY_HEIGHT_PX ? availableHeight : stableHeight
   if (height !== stableHeight) setHeight(height)
@@ -240,7 +240,7 @@ const TRAY_HEIGHT_PX = 48
 const SCROLL_STEP_PX = 200
 const NO_EXPANDED_GROUPS: readonly string[] = []
 
-/** Returns the stacks or zones to expand. Selecting an item in another column does not collapse the current group. */
+/** Returns the stacks or zones to expand. A group stays expanded if the selection moves to another column. */
 function useExpandedGroups(
   selected: MapItemRef | null,
   selectedGroup: string | null,

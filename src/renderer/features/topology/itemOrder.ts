@@ -16,7 +16,7 @@ export interface ItemOrder {
   readonly networks: readonly Slot[]
   readonly stacks: readonly StackSlots[]
   readonly nodes: readonly Slot[]
-  /** The item counts when the order was created. Row heights use these counts to stay constant as items are added. */
+  /** The initial item counts. Row heights are based on these counts, so that adding items does not resize rows. */
   readonly initialCounts: {
     readonly networks: number
     readonly services: number

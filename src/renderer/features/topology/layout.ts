@@ -267,7 +267,7 @@ export function cropToViewport(
 export interface Line {
   readonly key: string
   readonly path: string
-  /** 0 for a faint background line. */
+  /** The line's weight. 0 means a faint background line. */
   readonly strength: number
   readonly ends: readonly { readonly x: number; readonly y: number }[]
 }

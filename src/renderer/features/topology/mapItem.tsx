@@ -28,8 +28,8 @@ export interface ItemProps {
 }
 
 /**
- * A selectable item. Its graphics are hidden from screen readers and covered by a labeled element that takes
- * focus and clicks. Placeholders of removed items are not selectable.
+ * A selectable map item. An overlay element provides the accessible name and receives focus and clicks, while
+ * the graphics are hidden from screen readers. Placeholders for removed items are not selectable.
  */
 export function Item({
   row,

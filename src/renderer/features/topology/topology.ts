@@ -28,7 +28,7 @@ export class LinkedService {
     this.tasks = currentTasks(all)
   }
 
-  /** Keyed by node id. Computed lazily. */
+  /** The number of tasks on each node, by node ID. Computed on first use. */
   get taskCounts(): ReadonlyMap<string, number> {
     return countTasksByNode(this.tasks)
   }
@@ -130,7 +130,7 @@ function getOrCreateList<T>(lists: Map<string, T[]>, key: string): T[] {
   return found
 }
 
-/** Used in URL keys such as `service:shop_api` or `zone:a`. Nodes use ids, because hostnames are not unique. */
+/** The prefix of an item key in the URL, as in `service:shop_api`. Node keys use the ID, as hostnames can repeat. */
 export type MapItemKind = 'network' | 'stack' | 'service' | 'zone' | 'node'
 export interface MapItemRef {
   readonly kind: MapItemKind
@@ -304,7 +304,7 @@ function filterHighlightOf(topology: Topology, filter: Filter): MapHighlight | n
   }
 }
 
-/** Finds a location label, such as `zone` or `rack`, that most nodes have and that splits them into groups. */
+/** Picks the node label to group by, such as `zone` or `rack`. Most nodes must have it, with differing values. */
 function zoneKeyOf(nodes: readonly SwarmNode[]): string | null {
   const keys = new Map<string, Set<string>>()
   const counts = new Map<string, number>()

@@ -125,7 +125,7 @@ function Stat({ label, value }: { readonly label: string; readonly value: string
   )
 }
 
-// Draws task cells from phase counts, because individual tasks are not loaded here.
+// Draws one hexagon per task from the task count of each phase, because this page does not load the tasks.
 
 /** Finished tasks are not shown. */
 const currentPhases = ['running', 'starting', 'stopping', 'pending', 'failed'] as const

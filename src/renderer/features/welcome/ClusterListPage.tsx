@@ -120,7 +120,7 @@ function useStableDetailRows(
   const [last, setLast] = useState<ReadonlySet<string>>(() => new Set(problemIds))
   const next = getStableDetailRows(isInUse ? last : null, new Set(problemIds), touchedIds)
   const isSame = next.size === last.size && [...next].every((id) => last.has(id))
-  // Setting state during render is React's pattern for keeping a previous value. It settles on the next render.
+  // Setting state during render stores the previous value. This does not loop, because the next render sees no change.
   if (!isSame) setLast(next)
   return isSame ? last : next
 }

@@ -72,7 +72,7 @@ export interface TimeChartProps extends Omit<LinePlotProps, 'lines' | 'grid'> {
 
 const MIN_DRAG_PX = 5
 
-/** Narrower gaps show their label only on hover. */
+/** A data gap that is narrower than this share of the chart shows its label only on hover. */
 const MIN_LABELED_GAP_PERCENT = 15
 
 export function TimeChart(props: TimeChartProps) {

@@ -3,7 +3,7 @@ import type { Values } from './LinePlot.tsx'
 
 const roundSteps = [1, 1.5, 2, 2.5, 3, 4, 5, 6, 8, 10]
 
-/** An axis maximum of at least `highest`, chosen so that both it and its half are round numbers. */
+/** Rounds `highest` up to an axis maximum, such that the top and middle labels are both round numbers. */
 export function roundAxisMax(highest: number): number {
   if (highest <= 0) return 1
   const power = 10 ** Math.floor(Math.log10(highest / 2))
@@ -74,7 +74,7 @@ export function getSeriesStats(values: Values): SeriesStats | null {
   }
 }
 
-/** Moves positions, measured from the bottom, so that they are at least `minGap` apart and within `height`. */
+/** Shifts label positions to be at least `minGap` apart and within `height`. Positions are measured from the bottom. */
 export function spreadOut(positions: readonly number[], minGap: number, height: number): readonly number[] {
   const order = positions.map((_, index) => index).sort((a, b) => (positions[a] ?? 0) - (positions[b] ?? 0))
   const spread = [...positions]
@@ -91,7 +91,7 @@ export function spreadOut(positions: readonly number[], minGap: number, height: 
   return spread
 }
 
-/** Whether a tooltip near sample `index` covers fewer points in the upper half than in the lower half. */
+/** Whether the chart's upper half has fewer points near sample `index` than its lower half. Used to place the tooltip. */
 export function isUpperHalfFree(
   lines: readonly { readonly values: Values }[],
   index: number,
@@ -132,13 +132,13 @@ export function mergeMarks<Mark extends PositionedMarker>(marks: readonly Mark[]
   })
 }
 
-/** Estimates for a small chart, as percentages of its width. */
+/** Estimated label sizes, as percentages of the width of a small chart. */
 const CHAR_WIDTH_PERCENT = 1.6
 const MAX_LABEL_WIDTH_PERCENT = 26
 
 /**
  * Assigns each label to a row so that no labels overlap.
- * @param marks `place` is the X position in percent. A label ends there, or starts there if `isAfter` is set.
+ * @param marks each label is drawn left of `place` (an X position in percent), or right of it if `isAfter` is set
  */
 export function labelRows(
   marks: readonly { readonly place: number; readonly label: string; readonly isAfter: boolean }[],

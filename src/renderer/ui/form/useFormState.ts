@@ -1,4 +1,4 @@
-// The state of a form: Mantine's useForm with typed input props, validation and the request that submits it.
+// Wraps Mantine's useForm and adds typed input props, validation and the state of the submit request.
 import { useForm } from '@mantine/form'
 import { useEffect, useRef, useState, type SyntheticEvent } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
@@ -113,7 +113,7 @@ export function useFormState<Values extends object>(
     ...pickErrorMessages(form.errors),
   }
 
-  // Mantine's setFieldValue and getInputProps clone all values on each keystroke, which defeats memoization.
+  // Avoid Mantine's setFieldValue and getInputProps. They clone all values on each keystroke, which defeats memoization.
   const set = (changes: Partial<Values>) => {
     form.setValues(changes)
     form.setTouched({

@@ -32,7 +32,7 @@ export function validate<Data>(
 export const validIf = <Data>(isValid: boolean, data: Data): Validated<Data> =>
   isValid ? { data } : { errors: {} }
 
-/** Creates a `toFieldErrors` function that shows a request error next to the affected field, if it is in `fields`. */
+/** Creates a `toFieldErrors` function. If a request error refers to one of `fields`, it is shown next to that field. */
 export const mapErrorToFields =
   (...fields: readonly string[]) =>
   ({ field, message }: AppErrorData): FieldErrors | null =>

@@ -60,7 +60,7 @@ export interface DataTableProps<Row extends object> {
   readonly isTall?: boolean
   /** Dims inactive rows. */
   readonly quiet?: (row: Row) => boolean
-  /** The page that Enter or a click opens. While the pane is open, a click previews the row and a double click opens it. */
+  /** The row's page, opened by Enter or a click. While the details pane is open, opening it takes a double click. */
   readonly href?: (row: Row) => string
   /** An alternative to `href` for rows that have no page. */
   readonly onOpen?: (row: Row) => void
@@ -70,20 +70,20 @@ export interface DataTableProps<Row extends object> {
   readonly onLetter?: (key: string, row: Row) => void
   /** A details pane for the active row. In a wide window it is shown at the side, and rows open on double click. */
   readonly pane?: (props: PaneProps<Row>) => ReactNode
-  /** In narrower windows, lets Space open the pane below the table. Arrow keys change the row, and Escape closes it. */
+  /** If true and the window is too narrow for a side pane, Space opens the pane below the table and Escape closes it. */
   readonly paneBelow?: boolean
   readonly paneControl?: PaneControl
   /** An action menu at the end of each row. */
   readonly menu?: RowMenu<Row>
   /** Actions for the selected rows. If omitted, rows have no checkboxes. */
   readonly bulk?: (rows: readonly Row[], clear: () => void) => ReactNode
-  /** Makes this the page's main table: it gets a toolbar with this `h1`, and stores its state in the URL. */
+  /** If set, the table gets a toolbar with this title as the page's `h1`, and stores its state in the URL. */
   readonly title?: ReactNode
   /** Links to sibling pages, next to the title. */
   readonly tabs?: ReactNode
   /** A line between the toolbar and the rows. */
   readonly note?: ReactNode
-  /** The right end of the toolbar. */
+  /** The create button, shown at the right end of the toolbar. */
   readonly create?: ReactNode
   /** Shown if there are no rows before filtering. */
   readonly empty: ReactNode

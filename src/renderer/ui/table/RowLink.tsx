@@ -1,4 +1,5 @@
-// Links in table cells are plain anchors whose clicks the table handles, so that rows do not subscribe to the router.
+// A link for table cells. It is a plain anchor and the table handles its clicks, so that rows do not need to
+// subscribe to the router.
 import { createContext, useContext, type ComponentProps, type MouseEvent } from 'react'
 import { useHref, useNavigate } from 'react-router'
 

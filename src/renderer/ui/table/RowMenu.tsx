@@ -19,7 +19,7 @@ interface Opened<Row> {
   readonly button: HTMLElement
 }
 
-/** Returns the columns with an added button column, and the open menu. */
+/** Returns `columns` plus a column of menu buttons, and the element of the currently open menu. */
 export function useRowMenu<Row>(
   columns: readonly Column<Row>[],
   menu: RowMenu<Row> | undefined,

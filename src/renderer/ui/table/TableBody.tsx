@@ -28,7 +28,7 @@ export interface TableBodyProps<Row> {
   readonly height: number
   /** Identifies the current filters and sort order. When it changes, the table scrolls back to the top. */
   readonly queryKey: string
-  /** Receives a function that moves the focus into the rows. */
+  /** This component sets the ref to a function that moves the focus into the rows. */
   readonly enter: RefObject<() => void>
   readonly onToggle: (id: string, extend: boolean) => void
   readonly onToggleAll: () => void
@@ -71,7 +71,7 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
     estimateSize: (index) => rowHeight + (idsWithReason.has(ids[index] ?? '') ? REASON_HEIGHT_PX : 0),
     // Memoized, because a new function would make the virtualizer recalculate all row positions.
     getItemKey: useCallback((index: number) => ids[index] ?? index, [ids]),
-    // Render a constant number of rows, so that mounting and unmounting happen in the same frame.
+    // Keep the number of rendered rows constant, so that scrolling adds and removes rows in a single render.
     rangeExtractor: useCallback(
       ({ startIndex, endIndex, count }: Range) => {
         const overscan = fastScrollStart === null ? OVERSCAN_ROWS : 2 * OVERSCAN_ROWS
@@ -86,7 +86,7 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
     ),
     initialRect: { width: 1200, height: 800 },
     scrollPaddingEnd: HEADER_HEIGHT_PX,
-    // New rows are still off screen, so they can render between frames.
+    // Rows are added before they scroll into view, so they do not need to render synchronously.
     useFlushSync: false,
   })
   // Recalculate the estimated heights when a row gains or loses its second line.
@@ -128,8 +128,8 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
   )
 
   const overscanPx = (OVERSCAN_ROWS + 1) * rowHeight
-  // During fast scrolling, some columns are left blank. Exempt rows that were already rendered, and rows with
-  // wrapping text, whose height would change.
+  // During fast scrolling, some columns are left blank. A row still renders fully if it was on screen when fast
+  // scrolling started, or if it has wrapping text, because blank cells would change its height.
   const rendersFully = ({ start }: { readonly start: number }): boolean =>
     fastScrollStart === null ||
     hasWrappingColumn ||
@@ -180,7 +180,8 @@ function getReducedColumns<Row>(columns: readonly Column<Row>[], sortedBy: strin
   const isEssential = ({ id, hideable, unlabelled }: Column<Row>, index: number): boolean =>
     index === 0 || id === sortedBy || (hideable === false && unlabelled !== true)
   const last = columns.findLastIndex(isEssential)
-  // The last cell has extra right padding, which would shift a right-aligned value. Keep an empty cell after it.
+  // If the last rendered column is right-aligned, add an empty cell after it. Otherwise the extra padding of a
+  // row's last cell would shift the value.
   return columns
     .slice(0, last + (columns[last]?.align === 'right' ? 2 : 1))
     .map((column, index) => (isEssential(column, index) ? column : { ...column, cell: () => null }))

@@ -40,7 +40,7 @@ function PlainTableRow<Row>({ measure, ...props }: TableRowProps<Row>) {
   const element = useRef<HTMLTableRowElement>(null)
   const reason = props.reason?.(props.row) ?? null
   const onOpen = (event: MouseEvent) => {
-    // A click that ends a text selection must not open the row. A double click always selects a word, so it is exempt.
+    // Do not open the row if the user was selecting text. Skip this check for double clicks, which always select a word.
     const isSelectingText = event.type === 'click' && getSelection()?.isCollapsed === false
     if (isOnRowItself(event) && !isSelectingText) props.onOpen(id)
   }
@@ -109,7 +109,7 @@ const isOnRowItself = ({ target, currentTarget, ctrlKey, metaKey, shiftKey }: Mo
   target.closest(`a, button, input, .${classes.tick}`) === null &&
   !(ctrlKey || metaKey || shiftKey)
 
-// A no-op `onChange`, which React requires on a controlled checkbox. `onClick` does the work, since it has `shiftKey`.
+// React requires `onChange` on a controlled checkbox. Toggling is handled in `onClick`, whose event has `shiftKey`.
 const ignore = (): void => {}
 
 interface HasRow {

@@ -39,7 +39,7 @@ export function TableToolbar<Row>(props: TableToolbarProps<Row>) {
     selected: props.selected[facet.id] ?? [],
     onChange: (values: readonly string[]) => props.onFacet(facet.id, values),
   })
-  // Selected values are always visible.
+  // Selected filter values stay visible even in a narrow toolbar.
   const fits = (facet: Facet<Row>, option: FacetOption, index: number): boolean =>
     !props.narrow ||
     index < (facet.maxNarrowOptions ?? DEFAULT_NARROW_OPTIONS) ||

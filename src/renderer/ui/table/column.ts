@@ -29,9 +29,9 @@ export interface Column<Row> {
   /** Takes the remaining width. Use it for text of unbounded length. */
   readonly grow?: boolean
   readonly align?: 'left' | 'right'
-  /** A wider variant, used only if all columns still fit. */
+  /** A wider variant of this column, used only if all columns still fit in the table. */
   readonly wide?: Pick<Column<Row>, 'label' | 'width' | 'cell'>
-  /** In a narrow table, the column with the highest number is dropped first. 0, the default, is never dropped. */
+  /** If the table is too narrow, columns with higher numbers are hidden first. With 0 (default), the column always stays. */
   readonly priority?: number
   /** False omits the column from the column picker. */
   readonly hideable?: boolean
@@ -46,7 +46,7 @@ export interface Facet<Row> {
   readonly label: string
   /** `joined` is a button group, typically for the status. `menu` is a dropdown. */
   readonly kind: 'joined' | 'menu'
-  /** The value or values of a row. */
+  /** Returns the row's value or values for this filter. */
   readonly of: (row: Row) => string | readonly string[]
   /** Whether the text filter also searches these values. */
   readonly isSearched?: boolean

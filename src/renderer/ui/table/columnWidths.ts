@@ -81,7 +81,7 @@ export function tableLayout<Row>(
   available: number,
 ): TableLayout<Row> {
   const requested = new Map(columns.map(({ id }, index) => [id, preferred[index] ?? 0]))
-  // Showing full names takes priority over sparklines.
+  // Widen name columns to fit their text first, even if optional columns such as sparklines then no longer fit.
   const adjustedColumns = columns.map((column) =>
     column.hideable === false && column.characters !== undefined
       ? {

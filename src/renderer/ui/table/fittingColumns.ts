@@ -1,4 +1,4 @@
-// Drops columns, highest priority number first, until the rest fit the width.
+// Hides table columns until the remaining columns fit. Columns with a higher `priority` number are hidden first.
 import type { Column } from './column.ts'
 
 /** Uses the columns' wide variants if all of them fit. */

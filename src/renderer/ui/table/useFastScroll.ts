@@ -1,9 +1,9 @@
-// Detects when a list scrolls faster than its rows can render. It does not trigger on fast computers or for a single jump.
+// Detects when a list scrolls faster than its rows can render. A single jump in scroll position does not count.
 import { useEffect, useState, type RefObject } from 'react'
 
 /** About two screens per second, which is much too fast to read. */
 const FAST_PX_PER_MS = 1.5
-/** Below this speed, values are readable again. */
+/** Fast scrolling ends below this speed, at which the user can read the rows again. */
 const SLOW_PX_PER_MS = 0.8
 /** An interval this long between scroll events means that a frame was dropped. */
 const DROPPED_FRAME_MS = 28
@@ -54,7 +54,7 @@ export function useFastScroll(scroller: RefObject<HTMLElement | null>): number |
       isFast = false
       setStartOffset(null)
     }
-    // The capture phase runs before new rows render. After that, reading `scrollTop` would force a layout.
+    // Listen in the capture phase, before new rows render, so that reading `scrollTop` does not force a layout.
     element.addEventListener('scroll', onScroll, true)
     return () => {
       clearTimeout(idleTimer)

@@ -21,7 +21,7 @@ export interface RowKeysInput {
 }
 
 export interface RowKeys {
-  /** The only row in the tab order. */
+  /** The ID of the active row, which is the only row that Tab can focus. */
   readonly activeId: string | null
   readonly setActive: (id: string) => void
   /** Moves the focus into the table, as ArrowDown in the filter does. */

@@ -15,7 +15,7 @@ export interface RowSelection {
   readonly shown: number
 }
 
-/** `extend` selects the range from the last toggled row. */
+/** Calling the returned `toggle` with `extend` selects all rows from the last toggled row to the given row. */
 export function useRowSelection(input: RowSelectionInput): RowSelection {
   const latest = useRef(input)
   useLayoutEffect(() => {

@@ -18,7 +18,7 @@ export interface TableModel<Row> {
   readonly ordered: readonly Row[]
   /** The row count for each value of a facet, with the text filter and the other facets applied. */
   readonly countsOf: (facet: Facet<Row>) => ReadonlyMap<string, number>
-  /** How many rows there would be without this facet. */
+  /** The number of rows that would be shown if this facet's filter were cleared. */
   readonly totalOf: (facet: Facet<Row>) => number
 }
 
@@ -91,7 +91,7 @@ function nestChildRows<Row>(
 
 interface FilterResult<Row> {
   readonly rows: readonly Row[]
-  /** Maps each facet to the rows that it filters out but that pass all other filters. */
+  /** For each facet, the rows that are hidden by that facet alone. */
   readonly withoutFacet: ReadonlyMap<string, readonly Row[]>
 }
 

@@ -1,4 +1,5 @@
-// Tracks the row in the details pane. The pane is at the side in a wide window, and otherwise opens below on request.
+// Tracks which row the details pane shows. In a wide window, the pane is beside the table. In a narrow window,
+// the user can open it below the table.
 import { useDebouncedValue, useLocalStorage } from '@mantine/hooks'
 import { useCallback, useState } from 'react'
 

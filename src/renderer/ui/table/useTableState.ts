@@ -48,7 +48,7 @@ export function useTableState(
 ): readonly [TableState, TableStateSetters] {
   const [urlParams, setUrlParams] = useSearchParams()
   const [params, setParams] = useState(() => (inUrl ? urlParams : new URLSearchParams()))
-  // The router updates asynchronously, so rapid changes build on this ref instead.
+  // Holds the latest parameters. The router updates asynchronously, so its value is stale during rapid changes.
   const latest = useRef(params)
   const pendingUrls = useRef(new Set<string>())
 

@@ -78,7 +78,7 @@ export function CreateServicePage() {
         action: { kind: 'service.create', draft: submitted },
       }),
     onSuccess: (_, submitted) => void navigate(address.service(connection.id, submitted.name)),
-    // If someone took the name after the service list was loaded, also show the error on the field.
+    // Another user may have just created a service with the same name. Show that error on the Name field too.
     onError: (error) => {
       const { field, message } = errorData(error)
       if (field === 'draft.name') form.setFieldError('name', message)

@@ -12,7 +12,7 @@ export interface FormSectionProps {
   readonly fields: readonly string[]
   /** Shown at the right end of the header. */
   readonly action?: ReactNode
-  /** Whether the section starts expanded on the edit page. On the create page, all sections start expanded. */
+  /** Whether the section starts expanded when editing a service. When creating a service, it always does. */
   readonly isOpen?: boolean
   readonly children: ReactNode
 }

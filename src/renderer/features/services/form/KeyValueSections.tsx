@@ -132,7 +132,7 @@ export interface PairRowsProps extends SectionProps {
   readonly children?: React.ReactNode
 }
 
-/** Masks values that look like secrets. Checks only on the first render, so typing never changes the input type. */
+/** An input that masks its value if the initial value looks like a secret. Typing does not change the masking. */
 function ExistingValueInput(
   props: Pick<TextInputProps, 'readOnly' | 'error' | 'autoComplete' | 'onChange'> & {
     readonly 'aria-label': string
@@ -164,10 +164,10 @@ const withWordBreaks = (name: string) =>
     </Fragment>
   ))
 
-/** Pairs beyond this limit are collapsed unless they have been edited. */
+/** Key-value rows beyond this limit are collapsed unless the user has edited them. */
 const MAX_VISIBLE_PAIRS = 8
 
-/** Existing keys cannot be renamed. Removed pairs stay visible with an undo button. */
+/** Edits key-value pairs. Existing keys cannot be renamed, and removed pairs stay visible with an undo button. */
 export function PairRows({
   form,
   field,

@@ -1,4 +1,4 @@
-// Ports, published on every node (ingress) or only where a task runs (host).
+// The form section for ports, which are published on all nodes (ingress) or only on a task's node (host).
 import { NumberInput, Select } from '@mantine/core'
 import { AddButton } from '../../../ui/AddButton.tsx'
 import { FieldList } from './FieldRow.tsx'

@@ -29,7 +29,7 @@ export interface MountValues {
   readonly target: string
   readonly readOnly: boolean
   readonly size: string
-  /** The original target of an existing mount. */
+  /** The mount's target path before editing. Undefined for a new mount. */
   readonly was?: string
 }
 
@@ -50,7 +50,7 @@ export interface PairValues {
   readonly known?: boolean
 }
 
-/** A new service uses Docker's default policy unless `set` is true. */
+/** If `set` is false, a new service uses Docker's default policy. */
 interface Policy {
   readonly set: boolean
 }
@@ -77,7 +77,7 @@ export type FormValues = SettingTexts & {
   readonly update: Policy
   readonly rollback: Policy
   readonly healthcheck: {
-    /** `program` runs the check without a shell. It is offered only if the service's check already does. */
+    /** `program` is a health check without a shell. The form offers it only if the service already has such a check. */
     readonly kind: 'image' | 'none' | 'command' | 'program'
     readonly command: string
   }
@@ -89,7 +89,7 @@ export type FormValues = SettingTexts & {
   readonly logOptions: readonly PairValues[]
 }
 
-/** Adds the input text of each single-value setting to `values`. Unset settings are empty or use Docker's default. */
+/** Returns `values` plus the input text of each single-value setting. An unset setting gets '' or Docker's default. */
 export const withSettingTexts = (values: object, valueOf: (field: SingleField) => unknown): FormValues =>
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- each field of the table is put at its path
   singleFields.reduce<Readonly<Record<string, unknown>>>(
@@ -168,7 +168,7 @@ export function toDraft(
 ): { readonly draft: ServiceDraft } | { readonly errors: FieldErrors } {
   const errors: Record<string, string> = {}
   const read = createFieldParser(errors)
-  /** Reads all settings with this prefix. Empty fields get Docker's default, or zero. */
+  /** Parses the fields of one settings group. An empty field gets Docker's default value, or zero. */
   const readGroup = (name: string): Record<string, unknown> =>
     Object.fromEntries(
       singleFields

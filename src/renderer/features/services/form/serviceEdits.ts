@@ -47,7 +47,7 @@ export function computeEdits(baseline: Json, values: FormValues, names: SpecName
       const isReported = Object.keys(errors).some((each) => isWithin(each)(path))
       if (!isReported) errors[path] = parsed.error.issues[0]?.message ?? 'This value is not valid.'
     }
-    // Skip equivalent values, such as 1024 MiB and 1 GiB.
+    // Do not record a change if the old and new values are equivalent, such as 1024 MiB and 1 GiB.
     else if (!isSameSetting(change, from, parsed.data.to)) changes.push(parsed.data)
   }
   const touched = formFields.filter((each) => isTouched(each, before, values))
@@ -78,7 +78,7 @@ export function computeEdits(baseline: Json, values: FormValues, names: SpecName
   return { changes, errors }
 }
 
-/** Returns the settings that ServiceDraft cannot hold, as additional changes for the new service. */
+/** Returns the settings that have no field in ServiceDraft, as a list of changes to apply to the new service. */
 export function getExtraSettings(values: FormValues, names: SpecNames): ServiceEdits {
   const { changes, errors } = computeEdits({}, values, names)
   const extra = formFields.filter(
@@ -93,7 +93,7 @@ export function getExtraSettings(values: FormValues, names: SpecNames): ServiceE
   }
 }
 
-/** Finds changes to settings that someone else has modified since editing began. The API would reject them. */
+/** Finds edits that conflict with someone else's change to the same setting. The API would reject these edits. */
 export const findConflicts = (
   live: Json,
   changes: readonly ServiceChange[],
@@ -133,7 +133,7 @@ export function mergePairs(
 export const fieldOf = (change: ServiceChange): FormField | undefined =>
   formFields.find(({ setting }) => setting === change.field)
 
-/** Formats the value that `form` holds for the changed setting. */
+/** Formats the value in `form` of the setting that `change` refers to. */
 export function formatSettingValue(change: ServiceChange, form: FormValues): string {
   if ('name' in change) {
     const value = getPairs(form, change.field).find(({ key }) => key === change.name)?.value
@@ -148,7 +148,7 @@ export function formatSettingValue(change: ServiceChange, form: FormValues): str
   return change.field === 'image' ? versionOf(text, change.to) : text
 }
 
-/** Returns just the tag if the two images differ only in their tags. */
+/** Returns the tag of `image` if `other` has the same registry and name, and the full reference otherwise. */
 function versionOf(image: string, other: string): string {
   const [previous, next] = [imageParts(image), imageParts(other)]
   return previous.registry === next.registry && previous.name === next.name ? previous.tag || 'latest' : image

@@ -66,7 +66,8 @@ export function toFormValues(spec: Json, names: SpecNames): FormValues {
     logOptions: Object.entries(log?.options ?? {}).map(([key, each]) => ({ key, value: each, known: true })),
   }
   return withSettingTexts(values, (field) => {
-    // Docker defaults parallelism to 1 if there is no policy, but to 0 (all at once) if the policy omits it.
+    // Without an update or rollback policy, Docker uses a parallelism of 1. If a policy exists but omits
+    // parallelism, Docker uses 0 (all tasks at once).
     const isAllAtOnce = field.endsWith('.parallelism') && getPath(spec, settings[field].at[0]) !== undefined
     return value(field) ?? (isAllAtOnce ? 0 : null)
   })
@@ -160,7 +161,7 @@ export const formFields: readonly FormField[] = [
   },
 ]
 
-/** Settings with their own field in ServiceDraft. All others are sent as additional changes. */
+/** Matches the settings that have a field in ServiceDraft. Other settings are sent as a list of changes. */
 const draftFields =
   /^(?:image|replicas|command|args|ports|mounts|networks|constraints|maxPerNode|healthcheck\..*|(?:update|rollback|reservations)\..*|limits\.(?:nanoCpus|memoryBytes)|restart\.(?:condition|delayNs|maxAttempts))$/
 export const isExtraSetting = ({ setting }: Pick<FormField, 'setting'>): boolean => !draftFields.test(setting)

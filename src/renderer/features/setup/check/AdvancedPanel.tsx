@@ -154,7 +154,7 @@ function OverlapWarning({ pools, subnet, onPool }: OverlapWarningProps) {
   )
 }
 
-/** Shown only for servers with more than one address. */
+/** Lets the user choose an advertise address for each server that has more than one address. */
 function Addresses({ names }: { readonly names: ReadonlyMap<string, string> }) {
   const { setup, change } = useSetup()
   const multiHomed = setup.checks.filter(

@@ -111,12 +111,12 @@ function Findings({ machine, state, keys, prompts, steps, hasJoined }: FindingsP
   const prompt = prompts.find((each) => each.machineId === id)
   const open = state.open.filter(
     ({ error }) =>
-      // Hide findings that already have an inline prompt.
+      // Hide host key and authentication errors if a prompt to resolve them is already shown.
       !(key !== undefined && error?.code === 'ssh.hostKeyUnknown') &&
       !(prompt !== undefined && error !== null && isCoveredByPrompt(prompt, error.code)),
   )
   const hasNoLogin = state.check?.state === 'done' && state.check.facts === null && key === undefined
-  // If setup stopped partway, it may have applied some fixes since the last check.
+  // An interrupted run may have applied some fixes after the server was last checked. Those fixes are not pending.
   const isPending = (repair: Repair) =>
     !steps.some((each) => each.state === 'done' && each.title === repair.title)
   const recheck = () => void client.setup.check({ id: setup.id, machineIds: [id] }).catch(notifyError)

@@ -1,4 +1,4 @@
-// A checkbox for a fix that runs before the server joins, with its commands.
+// Shows a fix and its commands, with a checkbox to apply the fix before the server joins the swarm.
 import { Checkbox } from '@mantine/core'
 import type { Repair } from '../../../../shared/model/setup.ts'
 import { useSetup } from '../setupContext.ts'
@@ -11,7 +11,7 @@ export function RepairLine({ repair }: { readonly repair: Repair }) {
   const { setup, names, change } = useSetup()
   const { id, label, commands, finding, note, needed } = repair
   const chosen = isChosen(setup, repair)
-  // A blocked port is reported on the sending server, but may be fixed on the receiving one.
+  // A blocked port is reported for the server that tried to connect, but the fix may run on the target server.
   const isLocalFinding = setup.checks.some(
     (check) => check.machineId === repair.machineId && check.findings.some(({ text }) => text === finding),
   )

@@ -24,7 +24,7 @@ export interface SecretFormProps {
   readonly prompts: readonly SecretPrompt[]
 }
 
-/** If several servers need the same kind of secret, only the first shows a field by default. */
+/** If several servers need the same kind of secret, only the first server shows an input field by default. */
 export function SecretForm({ prompt, prompts }: SecretFormProps) {
   const [usesOwnSecret, setUsesOwnSecret] = useState(false)
   const matchingPrompts = similarPrompts(prompts, prompt)
@@ -42,7 +42,7 @@ export function SecretForm({ prompt, prompts }: SecretFormProps) {
 
 interface FieldProps {
   readonly prompt: SecretPrompt
-  /** The prompts that can share one answer, including `prompt`. */
+  /** All prompts that the entered secret can answer, including `prompt`. */
   readonly others: readonly SecretPrompt[]
 }
 

@@ -9,7 +9,7 @@ const unknownKeyOf = (findings: readonly Finding[]): HostKeyDetails | null => {
 }
 
 export interface UnknownKey extends KeyToCompare {
-  /** Several servers can share a jump host's key. */
+  /** The servers that need this key. There can be several if the key belongs to a shared jump host. */
   readonly machineIds: readonly string[]
 }
 

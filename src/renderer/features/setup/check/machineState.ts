@@ -7,7 +7,7 @@ export const isChosen = ({ choices }: Setup, { id, chosen }: Repair): boolean =>
 /** Builds the key under which `choices.accepted` stores an ignored problem. */
 export const acceptKey = (machineId: string, about: Finding['about']): string => `${machineId}/${about}`
 
-/** The repair may run on a different server than the one with the finding. */
+/** Whether `repair` fixes `finding`. The repair may run on a server other than the one with the problem. */
 const fixesFinding = (machineId: string, finding: Finding, repair: Repair): boolean =>
   (repair.machineId === machineId && repair.finding === finding.text) ||
   finding.remedies.some((each) => each.machineId === repair.machineId && each.label === repair.label)

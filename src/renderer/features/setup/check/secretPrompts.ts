@@ -126,7 +126,7 @@ function promptTarget(choices: SetupChoices, machine: SetupMachine, hop: number)
   }
 }
 
-/** Finds the prompts that can share one answer. A one-time code is valid for only one login. */
+/** Finds the prompts that the same secret can answer. One-time codes cannot be shared between servers. */
 export const similarPrompts = (
   prompts: readonly SecretPrompt[],
   prompt: SecretPrompt,
@@ -147,7 +147,8 @@ export function toSubmission(
 ): SecretSubmission {
   const ids = new Set(prompts.map((each) => each.machineId))
   const sharedLoginMachines = choices.machines.filter(({ way }) => way.kind === 'shared')
-  // Replace the shared password only if all servers that use it need a new one. Otherwise it may still be valid.
+  // Replace the shared password only if the user is answering for every server that uses it. Otherwise the old
+  // password may still be valid for the remaining servers.
   const isShared = sharedLoginMachines.length > 1 && sharedLoginMachines.every(({ id }) => ids.has(id))
   const loginChanges = prompts.filter((each) => each.changesLogin)
   const secrets = prompts.flatMap((prompt) => {

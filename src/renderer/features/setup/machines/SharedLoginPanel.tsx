@@ -36,7 +36,8 @@ export function SharedLoginPanel() {
   const sharedLoginMachines = machines.filter((each) => each.way.kind === 'shared')
   const missingCount = sharedLoginMachines.filter((each) => setup.secretsMissing.includes(each.id)).length
   const hops = [values.login, ...values.jump]
-  // An SSH key may turn out to need a passphrase when it is first used, so only passwords are assumed to be saved.
+  // If no server reports a missing secret, the password must already be saved. This does not hold for key
+  // passphrases, because a missing passphrase is detected only when the key is first used.
   const isSecretSaved =
     isSaved ||
     (sharedLoginMachines.length > 0 && missingCount === 0 && hops.some((hop) => hop.auth === 'password'))

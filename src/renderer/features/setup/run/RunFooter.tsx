@@ -49,7 +49,7 @@ export function useRun(): RunControls {
 export interface RunFooterProps {
   readonly run: RunControls
   readonly operation: Operation | null
-  /** The input that the user must provide first, if any. */
+  /** Describes the input that the user must provide before setup can start. Null if none is needed. */
   readonly requiredInput: string | null
 }
 

@@ -1,5 +1,5 @@
-// Groups setup steps by server. The server comes from the planned step with the same title or, if there is no
-// such step, from a server name in the title.
+// Groups the steps of a setup run by server. To find a step's server, looks up the planned step with the same
+// title, and otherwise searches the title for a server name.
 import type { Operation, OperationStep } from '../../../../shared/model/operation.ts'
 import type { Setup } from '../../../../shared/model/setup.ts'
 

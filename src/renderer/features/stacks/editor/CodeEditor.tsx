@@ -88,7 +88,8 @@ export function CodeEditor(props: CodeEditorProps) {
   const view = useRef<EditorView | null>(null)
   const openPath = useRef(path)
   const states = useRef(new Map<string, EditorState>())
-  // The last text sent to the parent. It is ignored when it comes back as a prop, so newer input is not lost.
+  // The text last passed to `onChange`. If the `text` prop equals it, the editor is not updated, because that
+  // would overwrite anything typed in the meantime.
   const reportedText = useRef<string | null>(null)
 
   useEffect(() => {
@@ -286,12 +287,12 @@ function createExtensions(
         scheduleChange(update.state.doc)
     }),
     EditorView.domEventHandlers({ blur: flushChange }),
-    // Leaving the page or switching files does not always fire a blur event.
+    // Flush pending edits on destroy, because leaving the page or switching files does not always fire a blur event.
     ViewPlugin.define(() => ({ destroy: flushChange })),
   ]
 }
 
-/** Indents the new line after a key with no value. The YAML mode only indents once nested content exists. */
+/** Indents the new line after a key with no value. CodeMirror does this only if the key already has children. */
 function newLineUnderKey(editor: EditorView): boolean {
   const { state } = editor
   const { main, ranges } = state.selection

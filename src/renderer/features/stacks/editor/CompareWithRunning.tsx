@@ -1,5 +1,5 @@
-// Compares the edited files with the original files or with the running stack. For the running stack, both sides
-// go through the same serializer, so formatting differences do not show up.
+// Compares the edited files with the original files or with the running stack. When comparing with the running
+// stack, both sides are serialized the same way, so that formatting differences do not show up.
 import { SegmentedControl } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'

@@ -1,4 +1,4 @@
-// The edit step: the code editor with its file list, problems, Adapt panel and diff view.
+// The stack editor's first step: code editor, file list, problems, Swarm adaptation panel and diff view.
 import { Button, Menu, TextInput } from '@mantine/core'
 import { IconArrowsDiff, IconChevronDown, IconListCheck, IconWand } from '@tabler/icons-react'
 import { useId, useState } from 'react'

@@ -109,7 +109,7 @@ async function readStackSource(chosen: readonly ChosenFile[]): Promise<StackSour
 
 function FromFiles({ onStart }: { readonly onStart: StartHandler }) {
   const [isOver, setOver] = useState(false)
-  // In the desktop app, the `FromFolder` component selects folders instead, because a native dialog returns the path.
+  // The desktop app selects folders in `FromFolder` instead of here, because its native dialog provides the path.
   const hasNativeChooser = usePathChooser() !== null
   const read = useMutation({
     mutationFn: async (pending: Promise<Selection>) => {

@@ -100,7 +100,7 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
   }
   useEffect(() => {
     if (wantsNewest && latestFilesQuery.data !== undefined) replaceFiles(latestFilesQuery.data.source)
-    // Run once per response.
+    // Run this effect only when newly fetched files arrive.
     // oxlint-disable-next-line react/exhaustive-deps
   }, [latestFilesQuery.data])
   const gitOrigin = useGitOrigin(connectionId, stack)

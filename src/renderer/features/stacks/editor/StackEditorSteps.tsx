@@ -22,7 +22,7 @@ export interface StackEditorStepsProps {
   /** Null for a new stack. */
   readonly stack: string | null
   readonly draft: StackDraft
-  /** The baseline for comparisons. Null for a new stack or while loading. */
+  /** The original files that the draft is compared with. Null for a new stack or while loading. */
   readonly starting: StartingSource | null
   readonly onDraft: (draft: StackDraft) => void
   readonly onDiscard: () => void

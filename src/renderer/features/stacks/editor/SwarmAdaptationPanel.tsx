@@ -189,7 +189,7 @@ function AdaptationItem({ adaptation, text, onChoose, onShow }: AdaptationItemPr
   )
 }
 
-/** Links to the share test on the New volume page. The draft is preserved while the user is there. */
+/** Links to the New volume page, where the user can test the network share. The stack's draft is preserved. */
 function TestShareLink({ typed }: { readonly typed: string }) {
   const page = address.newVolume(useConnectionId())
   if (useStacksBlock() !== null) return null
@@ -217,7 +217,7 @@ function BuildButton({ adaptation, image: typed, onImage }: BuildButtonProps) {
   const nodes = useBuildNodes()
   const { build } = adaptation
   if (build === undefined) return null
-  // Prefer `build.image`, in which variables are resolved, unless the user has since typed a different image name.
+  // `build.image` is the image name with variables resolved. Use it unless the user has typed a different name.
   const image = typed === adaptation.text ? build.image : typed
   const open = () =>
     openDialog(

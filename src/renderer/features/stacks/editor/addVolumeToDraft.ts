@@ -13,9 +13,9 @@ export interface VolumeForFile {
   readonly name: string
   /** The volume's driver options. Any password in them is replaced with a variable. */
   readonly options: Readonly<Record<string, string>>
-  /** True if the volume already exists under exactly this name, so no stack prefix must be added. */
+  /** True if the volume already exists, in which case its name must not get the stack prefix. */
   readonly keepsName?: boolean
-  /** The share's password, if known. It is stored in a variable. */
+  /** The password of the network share, if known. It is stored in a stack variable instead of the file. */
   readonly password?: string
 }
 
@@ -50,7 +50,7 @@ export function newDraftWithVolume(volume: VolumeForFile, target: string): Stack
 }
 
 /**
- * Adds the volume to an existing stack, starting from its open draft if any. Throws if its files cannot be read.
+ * Adds the volume to an existing stack's draft, creating the draft if needed. Throws if the files cannot be read.
  * @param mount the service's name in the file and the target path, or null to only declare the volume
  */
 export async function draftWithVolume(

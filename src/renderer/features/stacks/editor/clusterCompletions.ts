@@ -62,7 +62,7 @@ const toCompletions = (labels: readonly string[], detail: string): readonly Comp
 const labelNames = (nodes: LiveNames['nodes']): readonly string[] =>
   [...new Set(nodes.flatMap((node) => Object.keys(node.labels)))].toSorted()
 
-/** Lists the constraints that match any node, with the number of matching nodes. */
+/** Suggests placement constraints, each with the number of nodes that it matches. */
 function constraints(nodes: LiveNames['nodes']): readonly Completion[] {
   const nodeCounts = new Map<string, number>([
     ['node.role == manager', 0],
@@ -83,7 +83,7 @@ function constraints(nodes: LiveNames['nodes']): readonly Completion[] {
   }))
 }
 
-/** Inserts the name and declares the object as external, because stack files must declare what they use. */
+/** A completion for an existing cluster object. Also declares the object as `external`, as Compose requires. */
 const externalCompletion = (kind: Kind, name: string): Completion => ({
   label: name,
   type: 'variable',

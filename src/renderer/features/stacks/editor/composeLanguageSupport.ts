@@ -1,4 +1,4 @@
-// Completion and hover help for Compose files, based on the same key table as validation.
+// Autocomplete and hover help for Compose files. Both use the table of Compose keys that validation uses.
 import type { Completion, CompletionContext, CompletionResult } from '@codemirror/autocomplete'
 import type { EditorState } from '@codemirror/state'
 import { hoverTooltip } from '@codemirror/view'
@@ -6,7 +6,7 @@ import { keyAt, keysUnder } from '../../../../shared/compose/composeKeys.ts'
 import { getClusterCompletions, emptyLiveNames, type LiveNames } from './clusterCompletions.ts'
 import { findKeyAt, getYamlPosition, type YamlPosition } from './yamlPath.ts'
 
-/** The names offered by autocomplete. All come from the stack's files, except `live`, which lists cluster objects. */
+/** The names that autocomplete offers. `live` lists objects in the cluster; the other fields come from the files. */
 export interface KnownNames {
   readonly services: readonly string[]
   readonly networks: readonly string[]

@@ -31,7 +31,7 @@ function fileRank(source: StackSource, { place }: Positioned): number {
   return source.compose.length + (other < 0 ? source.files.length : other)
 }
 
-/** Searches from the cursor across all files and wraps around. Returns null if no problem has a position. */
+/** Finds the next problem from the cursor, wrapping across files. Returns null if no problem has a position. */
 export function findNextProblem(
   problems: readonly ComposeProblem[],
   source: StackSource,

@@ -26,7 +26,7 @@ export function withText(source: StackSource, path: string, text: string): Stack
   }
 }
 
-/** Replaces existing files with the same path. */
+/** Adds files to the source, replacing any existing files with the same path. */
 export function withFiles(source: StackSource, added: readonly StackFile[]): StackSource {
   const paths = new Set(added.map((file) => file.path))
   return { ...source, files: [...source.files.filter((file) => !paths.has(file.path)), ...added] }
@@ -60,7 +60,7 @@ export function validatePath(
   return null
 }
 
-/** Sets whether a file is one of the Compose files that are merged. At least one Compose file always remains. */
+/** Adds a file to the list of Compose files to merge, or removes it. The last Compose file cannot be removed. */
 export function withMerged(source: StackSource, path: string, merged: boolean): StackSource {
   const others = source.compose.filter((each) => each !== path)
   if (merged) return { ...source, compose: [...others, path] }

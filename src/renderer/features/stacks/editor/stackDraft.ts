@@ -78,7 +78,7 @@ export function deleteDraft(key: string): void {
   sessionStorage.removeItem(storageKey(key))
 }
 
-/** Moves a new stack's draft to its final key once it has a name. */
+/** Moves a draft to another storage key. Used when a new stack gets its name, which is part of the key. */
 export function moveDraft(from: string, to: string): void {
   const draft = readDraft(from)
   if (draft !== null && from !== to) saveDraft(to, draft)
@@ -87,7 +87,7 @@ export function moveDraft(from: string, to: string): void {
 
 const fingerprints = new WeakMap<StackSource, string>()
 
-/** Cached, because sources are immutable and this runs on every render. */
+/** Hashes the source. The hash is cached, because sources are immutable and this function runs on every render. */
 export function fingerprint(source: StackSource): string {
   const hash = fingerprints.get(source) ?? hashOf(source)
   fingerprints.set(source, hash)
@@ -97,7 +97,8 @@ export function fingerprint(source: StackSource): string {
 function hashOf(source: StackSource): string {
   let hash = 5381
   const add = (text: string): void => {
-    // Hash only every 97th character of very large files to keep typing fast. Most edits also change the length.
+    // To keep typing fast, hash only every 97th character of very large files. Most edits are still detected,
+    // because they change the file's length.
     const step = text.length > MAX_STORED_CHARS ? 97 : 1
     for (let index = 0; index < text.length; index += step) hash = (hash * 33 + text.charCodeAt(index)) | 0
   }
@@ -109,7 +110,7 @@ function hashOf(source: StackSource): string {
   return `${source.files.length}.${hash >>> 0}`
 }
 
-/** True if deploying the draft succeeded, or if the draft has no edits and the deploy finished with any result. */
+/** True if the draft was deployed successfully. For an unedited draft, any finished deploy counts, even a failed one. */
 export function isDeployed(
   draft: StackDraft,
   operations: readonly Pick<Operation, 'id' | 'state'>[],
@@ -126,8 +127,8 @@ const isSensitive = (name: string, value?: string): boolean => mayBeSecret(name,
 
 /**
  * Removes files and variables that may contain secrets. After a reload, validation reports them as missing.
- * `.env` is kept with its secret values removed. If a service also loads `.env`, the whole file is removed,
- * because validation would not notice the missing values.
+ * `.env` is stored without its secret values. If a service also loads `.env`, the file is not stored
+ * at all, because validation would not report the missing values.
  */
 export function toStorableSource(source: StackSource): StackSource {
   const files = source.files.flatMap((file) => storedFile(source, file) ?? [])

@@ -40,7 +40,7 @@ export function useDraft(key: string): DraftState {
       notifications.hide(id)
       const other = readDraft(key)
       restoreDraft(key, discarded)
-      // Undo replaces any draft started in the meantime, so offer to restore that draft too.
+      // Undo overwrites any draft that the user has started since, so offer an Undo for the overwritten draft too.
       if (other !== null) notifyDiscarded(other, path)
       void navigate(path)
     }

@@ -42,7 +42,7 @@ export interface PlanStepProps {
   readonly renderHead: (note: ReactNode) => ReactNode
   /** Opens the editor at the location. Omit it if the files cannot be edited. */
   readonly onShow?: (place: ComposeLocation) => void
-  /** Called when a quick fix changes the files. The parent must pass them back as `planned`. */
+  /** Called when a quick fix changes the files. The parent must pass the new files in the `planned` prop. */
   readonly onSource?: (source: StackSource) => void
   readonly onCancel: () => void
   readonly onAccepted: (operation: Operation) => void
@@ -221,7 +221,7 @@ function problemsOf(error: AppErrorData): readonly PlanFinding[] {
 }
 
 interface PlanOptions {
-  /** If undefined, the planner decides and reports its choice in `plan.prune`. */
+  /** Whether to remove services that are not in the files. If undefined, the backend decides (see `plan.prune`). */
   readonly prune: boolean | undefined
   readonly resolveImage: StackPlan['resolveImage']
 }

@@ -15,7 +15,7 @@ export interface RenameInFileButtonProps {
   readonly newName: NewObjectName
 }
 
-/** Renders nothing if the file cannot be edited safely. The accompanying hint explains the manual fix. */
+/** Renders nothing if the file cannot be edited safely. The user must then rename the secret or config manually. */
 export function RenameInFileButton({ files: { source, onChange }, newName }: RenameInFileButtonProps) {
   const renamed = useMemo(() => renameFileObject(source, newName), [source, newName])
   if (renamed === null) return null

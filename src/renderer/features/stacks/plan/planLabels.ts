@@ -30,7 +30,7 @@ export const kindHeadings: readonly (readonly [PlanItem['kind'], string])[] = [
 export const nameInFile = (stack: string, name: string): string =>
   name.startsWith(`${stack}_`) ? name.slice(stack.length + 1) : name
 
-/** Filters out the unchanged fields that a plan item also lists. */
+/** Returns only the fields whose value changes. `item.fields` also contains unchanged fields. */
 export const changedFields = (item: PlanItem): readonly PlanField[] =>
   item.fields.filter((field) => field.now !== field.after)
 
@@ -64,7 +64,7 @@ export function formatUnchangedCount(plan: StackPlan): string {
 
 /**
  * For example, `3 services change, 14 tasks restart; 1 network is created; nothing is removed.`
- * A blocked plan starts with its errors: `2 errors to fix first.`
+ * If the plan has errors, the summary starts with their count: `2 errors to fix first.`
  */
 export function summarizePlan(plan: StackPlan): string {
   const errors = plan.findings.filter(({ severity }) => severity === 'error').length

@@ -61,7 +61,7 @@ export function FirstVisitNotice({ connectionId, stack, collapsible = false }: F
       query?.queryKey[1] === connectionId && query.queryKey[3] === stack ? previous : undefined,
     retry: false,
   })
-  // Store a service ID instead of a flag, so that the note reappears if the stack is removed and created again.
+  // Store a service ID instead of a boolean. A recreated stack has new service IDs, so the notice appears again.
   const [hiddenFor, setHiddenFor] = useLocalStorage({
     key: `swarmdeck.firstVisitHidden.${connectionId}.${stack}`,
     defaultValue: '',
