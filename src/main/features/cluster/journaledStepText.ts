@@ -1,5 +1,5 @@
 // Step titles and details of a restore or forced new cluster. They are journaled and parsed after a crash,
-// possibly by a later release, so their wording must not change.
+// possibly by a later release, so the wording of earlier releases must stay recognized.
 
 export const onlyManagerTitle = (name: string): string => `Make ${name} the only manager`
 
