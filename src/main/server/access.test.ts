@@ -1,7 +1,7 @@
 // Tests what personal access tokens allow for each role, cluster scope and stack scope, over real HTTP and
 // WebSocket connections to the demo swarm.
 import { existsSync, readFileSync } from 'node:fs'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { WebSocket } from 'ws'
 import type { Role } from '../../shared/access/access.ts'
 import { action, getRequiredRole } from '../../shared/actions/index.ts'
@@ -483,9 +483,12 @@ describe('a token', () => {
   })
 
   test('is rejected and disconnects open pages once it expires', async () => {
+    // Freeze the date, so that the token cannot expire before the page has connected.
+    vi.setSystemTime(Date.now())
     const { token } = await person('viewer', { expiresAt: new Date(Date.now() + 1_500).toISOString() })
     const page = await connectWebSocket(token)
     expect(await page.opened).toBe(true)
+    vi.useRealTimers()
     await page.closed
     expect(await (await connectWebSocket(token)).opened).toBe(false)
   })

@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { NodeCertificate } from '../../../shared/model/swarm.ts'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
@@ -74,11 +74,11 @@ describe('readMachine', () => {
     })
   })
   it('reports the clock offset', async () => {
+    vi.setSystemTime(Date.now())
     const ahead = new Date(Date.now() + 90_000).toISOString()
     engine.stub('/info', { body: { SystemTime: ahead } })
     const { clockOffsetMs } = await readMachine(fakeHost({ engine: engine.engine }), never)
-    expect(clockOffsetMs).toBeGreaterThan(89_000)
-    expect(clockOffsetMs).toBeLessThan(91_000)
+    expect(clockOffsetMs).toBe(90_000)
   })
   it('never reads a key', async () => {
     const host = fakeHost({ engine: engine.engine, run: shellOf })

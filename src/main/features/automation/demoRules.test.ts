@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { beforeAll, expect, onTestFinished, test } from 'vitest'
+import { beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { contract } from '../../../shared/contract/index.ts'
 import type { BackupOverview } from '../../../shared/model/backupOverview.ts'
 import { localClient } from '../../../shared/rpc/localClient.ts'
@@ -13,6 +13,8 @@ import { startFastClock } from '../../../testing/fastClock.ts'
 beforeAll(startFastClock)
 
 test('the demo has rules, runs and backups that stay apart from real ones and end with the process', async () => {
+  // No sample rule is scheduled around noon, so none adds a run during the test.
+  vi.setSystemTime(new Date(2026, 4, 4, 12))
   const homeDir = mkdtempSync(join(tmpdir(), 'swarmdeck-demo-rules-'))
   const open = async (worksInBackground: boolean) => {
     const app = await testApp({ homeDir, worksInBackground })

@@ -47,6 +47,7 @@ it('reports whether SSH and Docker respond on a down node', async () => {
 })
 
 it('finds the node with the wrong clock, even if the local clock is wrong too', async () => {
+  vi.setSystemTime(Date.now())
   const aheadBy = { a: 60_000, b: 60_100, c: 0 }
   const engines = await Promise.all(
     Object.entries(aheadBy).map(async ([id, ms]) => {
@@ -59,7 +60,7 @@ it('finds the node with the wrong clock, even if the local clock is wrong too', 
   const monitor = new HostMonitor(async (id) => fakeHost({ engine: new Map(engines).get(id)!.engine }))
   const nodes = Object.keys(aheadBy).map(ready)
   monitor.check(nodes, 0)
-  await vi.waitFor(() => expect(monitor.check(nodes, 1)).toHaveLength(1))
+  await vi.waitFor(() => expect(monitor.check(nodes, 1)).toMatchObject([{ id: 'c' }]), 10_000)
   const { reasons } = clusterHealth({ ...sampleState({ nodes }), pressures: monitor.check(nodes, 1) })
   expect(reasons[0]).toMatchObject({
     kind: 'clockApart',

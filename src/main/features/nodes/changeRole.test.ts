@@ -106,10 +106,10 @@ test('does not report a conflict if Docker applied the promotion but timed out',
 })
 
 test('waits for a restarted manager to catch up before demoting the leader', async () => {
-  const { on: swarm } = await swarmWithRestartedManager(29_000)
   const startedAt = Date.now()
+  const { on: swarm } = await swarmWithRestartedManager(20_000)
   await run(swarm, { kind: 'node.role', node: 'node1', role: 'worker' })
-  expect(Date.now() - startedAt).toBeGreaterThanOrEqual(900)
+  expect(Date.now() - startedAt).toBeGreaterThanOrEqual(10_000)
   expect(swarm.changes()).toEqual(['POST /nodes/id-node1/update'])
 })
 

@@ -46,6 +46,8 @@ const openIn = async (
     context,
   )
 }
+/** The default timeout of one second is too short for a busy machine. */
+const waitFor = (check: () => unknown) => vi.waitFor(check, 20_000)
 const stateOf = (id: string) => list.find((each) => each.id === id)?.state
 
 /** Attaches as a new client and reads until the output, ignoring colors, matches `until`. */
@@ -65,7 +67,7 @@ test('runs input in order and replays the output to a later client', async () =>
   const { id, name, node } = await openIn('shop_web', { user: 'web' })
   expect([name, node]).toEqual([expect.stringMatching(/^shop_web\.\d$/), expect.stringMatching(/^demo-node/)])
   await readUntil(id, /\/app \$ $/)
-  await vi.waitFor(() =>
+  await waitFor(() =>
     expect(list.find((each) => each.id === id)).toMatchObject({ shell: '/bin/ash', user: 'web' }),
   )
   const keys = 'echo 0123456789abcdefghijklmnopqrstuvwxyz\r'
@@ -80,11 +82,11 @@ test('reports the foreground program and cleans up when closed', async () => {
   await readUntil(id, /# $/)
   expect(await app.handlers.terminals.program({ id }, context)).toEqual({ name: null })
   await app.handlers.terminals.write({ id, text: 'sleep 600\r' }, context)
-  await vi.waitFor(async () =>
+  await waitFor(async () =>
     expect(await app.handlers.terminals.program({ id }, context)).toEqual({ name: 'sleep' }),
   )
   await app.handlers.terminals.close({ id }, context)
-  await vi.waitFor(() => expect(list.some((each) => each.id === id)).toBe(false))
+  await waitFor(() => expect(list.some((each) => each.id === id)).toBe(false))
   await expect(app.handlers.terminals.write({ id, text: 'x' }, context)).rejects.toMatchObject({
     code: 'terminal.notFound',
   })
@@ -94,7 +96,7 @@ test('reports the exit code and restarts below the previous output', async () =>
   const { id } = await openIn('shop_web')
   await readUntil(id, /# $/)
   await app.handlers.terminals.write({ id, text: 'echo first\rexit 3\r' }, context)
-  await vi.waitFor(() => expect(stateOf(id)).toEqual({ state: 'ended', code: 3 }))
+  await waitFor(() => expect(stateOf(id)).toEqual({ state: 'ended', code: 3 }))
   await app.handlers.terminals.restart({ id, user: 'deploy' }, context)
   // A line break may be serialized as a cursor movement.
   // oxlint-disable-next-line no-control-regex
@@ -104,7 +106,7 @@ test('reports the exit code and restarts below the previous output', async () =>
 
 test('fails if the image or the node has no shell', async () => {
   const { id } = await openIn('shop_checkout')
-  await vi.waitFor(() =>
+  await waitFor(() =>
     expect(stateOf(id)).toMatchObject({ state: 'failed', error: { code: 'terminal.noShell' } }),
   )
   const [node] = await app.handlers.nodes.list({ connectionId }, context)
@@ -113,7 +115,7 @@ test('fails if the image or the node has no shell', async () => {
     { connectionId, target, shell: '', user: '', size },
     context,
   )
-  await vi.waitFor(() =>
+  await waitFor(() =>
     expect(stateOf(onNode.id)).toMatchObject({ state: 'failed', error: { code: 'host.noShell' } }),
   )
 })
@@ -133,7 +135,7 @@ test('is rejected on a read-only connection and closes if the connection becomes
   const { id } = await openIn('shop_web')
   await readUntil(id, /# $/)
   await app.handlers.connections.update({ id: connectionId, readOnly: true }, context)
-  await vi.waitFor(() => expect(list.some((each) => each.id === id)).toBe(false))
+  await waitFor(() => expect(list.some((each) => each.id === id)).toBe(false))
   await expect(openIn('shop_web')).rejects.toMatchObject({ code: 'connection.readOnly' })
   await app.handlers.connections.update({ id: connectionId, readOnly: false }, context)
 })

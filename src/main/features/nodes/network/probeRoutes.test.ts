@@ -1,6 +1,9 @@
-import { expect, it } from 'vitest'
+import { beforeAll, expect, it } from 'vitest'
+import { startFastClock } from '../../../../testing/fastClock.ts'
 import type { Prober } from './prober.ts'
 import { probeRoutes, toBatches, type NetworkRoute } from './probeRoutes.ts'
+
+beforeAll(startFastClock)
 
 const never = new AbortController().signal
 const ids = ['n1', 'n2', 'n3', 'n4']
