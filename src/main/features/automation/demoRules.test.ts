@@ -45,7 +45,10 @@ test('the demo has rules, runs and backups that stay apart from real ones and en
   expect(reading?.data.find(({ name }) => name === 'auth_db')?.copies).toHaveLength(2)
   const samples = await rules()
   expect(samples).toHaveLength(5)
-  expect(samples.slice(0, 2).map(({ last }) => last?.outcome)).toEqual(['done', 'failed'])
+  expect(Object.fromEntries(samples.map(({ name, last }) => [name, last?.outcome]))).toMatchObject({
+    'Back up all data': 'done',
+    'Clear expired sessions': 'failed',
+  })
   expect(await client.backups.destinations({})).toMatchObject([{ copies: 0 }])
   expect(readdirSync(path)).toEqual(realFiles)
   expect(runningWork).toEqual([])
