@@ -15,7 +15,7 @@ export interface BackgroundRecordingDeps {
   readonly log: Log
 }
 
-/** How often the clusters to record are selected. The first selection also waits this long, to keep startup fast. */
+/** Interval for selecting which clusters to record. Also delays the first selection, to keep startup fast. */
 const CHOOSE_INTERVAL_MS = 60_000
 /**
  * Limits background recording, because each node needs an open connection, often through a shared jump host. Recently

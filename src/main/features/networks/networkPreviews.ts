@@ -57,7 +57,7 @@ export function createNetworkPreview(
     confirm: 'Create network',
     destructive: false,
     typedName: null,
-    note: 'Can be undone with Remove.',
+    note: 'To undo, remove the network.',
   }
 }
 

@@ -153,9 +153,9 @@ function toRoleError(error: unknown, operation: string): unknown {
   if (/find manager in raft memberlist/i.test(text)) {
     return new AppError(
       'engine.conflict',
-      `${operation} is not possible because it has not joined the other managers yet.`,
+      `${operation} is not possible because the node has not joined the other managers yet.`,
       {
-        hint: 'Make sure that the managers can reach it on 2377/tcp, and try again once the node list shows it as reachable. If the node is permanently gone, remove it instead.',
+        hint: 'Make sure that the managers can reach the node on 2377/tcp, and try again once the node list shows it as reachable. If the node is permanently gone, remove it instead.',
         cause: error,
       },
     )

@@ -66,7 +66,7 @@ function describeMoves(moves: readonly ServiceMove[]): Consequence[] {
 function describeUnplaced({ service, tasks, placed, why }: ServiceMove): Consequence {
   const unplaced = tasks - placed
   const which = placed > 0 ? `${unplaced} of ${tasks} tasks` : tasks === 1 ? 'its task' : `${tasks} tasks`
-  return consequence('bad', `${service.name} has no other node for ${which}.`, why)
+  return consequence('bad', `${service.name}: no other node can run ${which}.`, why)
 }
 
 function describeGlobalTasks(moves: readonly ServiceMove[]): Consequence[] {
@@ -101,7 +101,7 @@ function describeJobs(moves: readonly ServiceMove[]): Consequence[] {
     consequence(
       'hold',
       `${pluralize(all, 'job task')} ${all === 1 ? 'runs' : 'run'} to completion on this node.`,
-      `The drain waits for ${formatNames(moves)}.${global.length === 0 ? '' : ` Swarm stops ${formatNames(global)} on this node as soon as any of its other tasks finishes.`}`,
+      `The drain waits for ${formatNames(moves)}.${global.length === 0 ? '' : ` Swarm stops ${formatNames(global)} on this node as soon as another task of the same job finishes.`}`,
     ),
   ]
 }
@@ -116,7 +116,9 @@ function describeDowntime(
   if (all.length === 0) return []
   if (scaleUpFirst !== true) {
     const advice =
-      scaleUps.length === 0 || scaleUpFirst === null ? '' : ' Starting a second task first avoids that.'
+      scaleUps.length === 0 || scaleUpFirst === null
+        ? ''
+        : ' Starting a second task first avoids the downtime.'
     return [
       consequence(
         'warn',
@@ -158,7 +160,7 @@ export const toPlacementRows = ({ moves }: DrainPlan): ServiceRelocation[] =>
   }))
 
 function noteOf(move: ServiceMove): string {
-  if (move.fate === 'finishes') return 'The drain waits for it.'
+  if (move.fate === 'finishes') return 'The drain waits for this job to finish.'
   if (move.fate === 'ends')
     return isNotRestarted(move) ? 'It is not restarted.' : 'Global service: one task per node.'
   const leftBehind = [...move.localVolumes, ...move.hostPaths]

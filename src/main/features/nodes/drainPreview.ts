@@ -47,7 +47,7 @@ export function* drainPreview(
               `${hostname} is already set to drain. Swarmdeck waits until it is empty.`,
             ),
       ],
-      note: 'Can be undone with Activate.',
+      note: 'To undo, activate the node.',
     }
   }
   return {
@@ -56,9 +56,9 @@ export function* drainPreview(
       ...describeDrain(node, plan, scaleUpFirst),
       ...describeLastActiveNodes(context, context.together),
       ...describeManagerDrain(node),
-      consequence('hold', 'It accepts no new tasks until it is activated.'),
+      consequence('hold', 'The node accepts no new tasks until it is activated.'),
     ],
-    note: 'Can be undone with Activate; tasks that moved stay where they are.',
+    note: 'To undo, activate the node. Tasks that moved do not move back.',
   }
 }
 

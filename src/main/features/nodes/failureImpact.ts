@@ -92,7 +92,7 @@ export function placementCauses(
     // tasks would fail on a node without the image.
     if (blocking.some((each) => each.startsWith(`node.labels.${imageLabelPrefix}`))) {
       const remedy =
-        'Connect another node on the Nodes page, then deploy the app again to copy the image to it.'
+        'Connect another node on the Nodes page, then deploy the app again to copy the image to that node.'
       return [{ kind: 'constraint', text: `Only ${nameOf(node)} has its image.`, remedy, action: null }]
     }
     const text = `Only ${nameOf(node)} meets ${formatList(blocking)}.`
@@ -119,12 +119,12 @@ export function placementCauses(
 function constraintRemedy(constraints: readonly string[]): string {
   const labels = constraints.filter((each) => labelKeyOf(each) !== null && each.includes('=='))
   if (constraints.some((each) => /^node\.(?:hostname|id)\s*==/i.test(each.trim())))
-    return 'Constrain it to a label that several nodes have, instead of one node.'
+    return 'Constrain the service to a label that several nodes have, instead of to a single node.'
   if (constraints.some((each) => /^node\.role\s*==\s*manager/i.test(each.trim())))
     return 'Promote a second node to manager, or drop the constraint.'
   if (labels.length === constraints.length)
     return `Add the label ${formatList(labels.map((each) => constraintLabel(each).replace(' = ', '=')))} to a second node.`
-  return 'Make a second node meet the constraint, or drop it.'
+  return 'Make a second node meet the constraint, or remove the constraint.'
 }
 
 /** Lists everything that ties a service to this node, each with a fix. */
@@ -184,7 +184,7 @@ export function causesOf({ move, outcome }: ServiceImpact, context: DrainContext
   } else if (outcome === 'interrupted' && tasks > 1) {
     const action: Action = { kind: 'cluster.rebalance', services: [service.name] }
     const text = `All ${tasks} replicas are on ${host}.`
-    addCause('sameNode', text, 'Rebalance it to spread its replicas across nodes.', {
+    addCause('sameNode', text, 'Rebalance the service to spread its replicas across nodes.', {
       label: 'Rebalance…',
       action,
     })

@@ -54,24 +54,24 @@ export function labelsPreview(
       )
     }
     if (matchedBefore && !matchesAfter)
-      return consequence('warn', `${service.name} can no longer run there.`, `It requires ${rules}.`)
+      return consequence('warn', `${service.name} can no longer run on this node.`, `It requires ${rules}.`)
     if (!matchedBefore && matchesAfter) {
       return service.mode.kind === 'global'
         ? consequence(
             'busy',
-            `${service.name} starts a task there.`,
+            `${service.name} starts a task on this node.`,
             `${node.hostname} will satisfy the placement constraints: ${rules}.`,
           )
         : consequence(
             'ok',
-            `${service.name} can now run there.`,
+            `${service.name} can now run on this node.`,
             `${node.hostname} will satisfy the placement constraints: ${rules}. Existing tasks do not move.`,
           )
     }
     return consequence(
       'idle',
       `${service.name} requires ${rules}.`,
-      matchesAfter ? 'It can still run there.' : 'It still cannot run there.',
+      matchesAfter ? 'It can still run on this node.' : 'It still cannot run on this node.',
     )
   }
 }

@@ -12,7 +12,7 @@ import { findShareHang } from '../../core/state/health/shareMounts.ts'
 const MAX_CONCURRENT_NODES = 8
 /** Throttles updates: the pause after a yield is this multiple of the time the consumer took to process it. */
 const YIELD_PAUSE_FACTOR = 5
-/** How long before the timeout to check for a hung network share, so that the error can name it as the cause. */
+/** A check for a hung network share starts this early, so that the timeout error can name the cause. */
 const SHARE_CHECK_LEAD_MS = 10_000
 
 export interface NodeQuery<T> {

@@ -19,7 +19,7 @@ export function describeQuorumAfterDemotion({
         'bad',
         'The swarm may lose its quorum.',
         `Of the remaining ${pluralize(after.managers, 'manager')}, ${after.answering} ${after.answering === 1 ? 'is' : 'are'} available, but ${after.needed} are needed. ` +
-          `Nothing could be changed until ${names} ${isSingle ? 'is' : 'are'} back. Running tasks are not affected.`,
+          `The swarm would accept no changes until ${names} ${isSingle ? 'is' : 'are'} back. Running tasks are not affected.`,
       ),
     ]
   }

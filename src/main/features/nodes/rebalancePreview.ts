@@ -58,7 +58,7 @@ export function rebalancePreview(
     confirm: `Rebalance ${name}`,
     destructive: false,
     typedName: null,
-    note: services.length > 1 ? 'Can be stopped between two services.' : null,
+    note: services.length > 1 ? 'You can stop the rebalance after any service.' : null,
   }
 }
 

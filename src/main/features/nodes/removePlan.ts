@@ -45,10 +45,10 @@ export function planRemoval(
   if (node.id === connected) {
     throw new AppError(
       'input.invalid',
-      `Swarmdeck is connected through ${hostname}, which cannot remove itself.`,
+      `Swarmdeck is connected through ${hostname}, and a node cannot remove itself.`,
       {
         field: 'node',
-        hint: 'Connect to another manager and remove it from there, or leave the swarm on the Cluster page.',
+        hint: 'Connect to another manager and remove this node from there, or leave the swarm on the Cluster page.',
       },
     )
   }
@@ -93,7 +93,7 @@ function hasDuplicate(node: SwarmNode, nodes: Iterable<SwarmNode>): boolean {
 
 const createUnreachableError = ({ hostname }: SwarmNode, error: AppError, leaveLocation: string): AppError =>
   new AppError(error.code, `${hostname} cannot be told to leave. ${error.message}`, {
-    hint: `Fix the connection to the node and try again, or remove it by force. After a forced removal, it considers itself a member until you run docker swarm leave ${leaveLocation}.`,
+    hint: `Fix the connection to the node and try again, or remove it by force. After a forced removal, the node considers itself a member until you run docker swarm leave ${leaveLocation}.`,
     details: { ...error.details, ...forcible },
     cause: error,
   })

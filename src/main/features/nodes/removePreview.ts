@@ -82,7 +82,7 @@ function describeLeave(
         consequence(
           'warn',
           `${hostname} is down and cannot be told to leave.`,
-          `${describeConnectionFailure(reachability)}If it comes back, it will still consider itself a member. Run docker swarm leave --force on it then.`,
+          `${describeConnectionFailure(reachability)}If it comes back, it will still consider itself a member. In that case, run docker swarm leave --force on the node.`,
         ),
       ]
     case 'replaced':

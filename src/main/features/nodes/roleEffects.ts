@@ -69,7 +69,7 @@ export function describeRoleEffects(
     return others.length === 0
       ? consequence(
           'bad',
-          `${service.name} has no other node for ${tasksOnNode === 1 ? 'its task' : `${tasksOnNode} tasks`}.`,
+          `${service.name}: no other node can run ${tasksOnNode === 1 ? 'its task' : `${tasksOnNode} tasks`}.`,
           `${constraintText}, and no other node is eligible.`,
         )
       : consequence(
@@ -84,8 +84,8 @@ export function describeRoleEffects(
     if (matchedBefore || !meetsConstraints(updatedNode, service.constraints)) return []
     return [
       service.mode.kind.startsWith('global')
-        ? consequence('busy', `${service.name} starts a task there.`, `It runs on every ${role}.`)
-        : consequence('ok', `${service.name} can now run there.`, 'Existing tasks do not move.'),
+        ? consequence('busy', `${service.name} starts a task on this node.`, `It runs on every ${role}.`)
+        : consequence('ok', `${service.name} can now run on this node.`, 'Existing tasks do not move.'),
     ]
   }
 }

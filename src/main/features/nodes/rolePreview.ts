@@ -56,7 +56,7 @@ export function rolePreview(action: RoleAction, context: RoleContext & Connected
       ],
       destructive: false,
       typedName: null,
-      note: 'Can be undone with Demote.',
+      note: 'To undo, demote the node.',
     }
   }
   const demotion = simulateDemotion(nodes.values(), node.id)
@@ -73,8 +73,8 @@ export function rolePreview(action: RoleAction, context: RoleContext & Connected
     destructive: true,
     typedName: hostname,
     note: isConnectedNode
-      ? 'Can be undone with Promote, through another manager.'
-      : 'Can be undone with Promote.',
+      ? 'To undo, connect to another manager and promote this node.'
+      : 'To undo, promote the node.',
   }
 }
 

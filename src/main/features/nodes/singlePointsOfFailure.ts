@@ -55,7 +55,7 @@ function* findSinglePoints(state: FailureAnalysisState): SliceableWork<SinglePoi
         nodes: [toNodeRef(onlyActiveNode)],
         outcome: 'down',
         text: `${nameOf(onlyActiveNode)} is the only node that accepts tasks`,
-        effect: 'If it fails, every service is down until it is back.',
+        effect: 'If it fails, every service is down until the node is back.',
         causes: [{ kind: 'onlyNode', text: 'No other node accepts tasks.', remedy, action: null }],
       },
     ]
@@ -78,12 +78,12 @@ function* findSinglePoints(state: FailureAnalysisState): SliceableWork<SinglePoi
       const host = nameOf(node)
       // The loss of quorum is not added to the causes, because it has its own entry.
       const effect = quorumLost
-        ? `If ${host} fails, it is down until the node is back: without a quorum, Docker cannot reschedule it.`
+        ? `If ${host} fails, the service is down until the node is back: without a quorum, Docker cannot reschedule it.`
         : loss.outcome === 'down'
-          ? `If ${host} fails, it is down until the node is back.`
+          ? `If ${host} fails, the service is down until the node is back.`
           : losesData
-            ? `If ${host} fails, it starts on another node without its data.`
-            : `If ${host} fails, it is down until Docker starts it on another node.`
+            ? `If ${host} fails, the service starts on another node without its data.`
+            : `If ${host} fails, the service is down until Docker starts it on another node.`
       points.push({
         service: { id: service.id, name: service.name },
         nodes: [toNodeRef(node)],
@@ -128,7 +128,7 @@ function managerPoints(nodes: FailureAnalysisState['nodes'], all: readonly Swarm
       nodes: critical.map(toNodeRef),
       outcome: 'down',
       text,
-      effect: `If ${critical.length === 1 ? 'it' : 'one'} fails, nothing can be changed and no tasks are rescheduled until it is back.`,
+      effect: `If ${critical.length === 1 ? 'this manager' : 'one manager'} fails, nothing can be changed and no tasks are rescheduled until it is back.`,
       causes: [{ kind: 'managers', text: cause, remedy: managersRemedy(nodes), action: null }],
     },
   ]

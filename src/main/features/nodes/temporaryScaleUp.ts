@@ -138,7 +138,7 @@ async function scaleIfUnchanged(
       {
         apply: ({ Spec: spec }) => {
           const current = replicasOf(spec)
-          if (current !== from) throw staleValueError(`The replicas of ${spec.Name}`, from, current)
+          if (current !== from) throw staleValueError(`The replica count of ${spec.Name}`, from, current)
           return { ...spec, Mode: { ...spec.Mode, Replicated: { ...spec.Mode.Replicated, Replicas: to } } }
         },
       },

@@ -54,7 +54,7 @@ export function describeInterruptedRecovery({
     return {
       detail,
       log: isKeyDecrypted
-        ? [continueHint, 'Until then, its key may be stored unencrypted on its disk.']
+        ? [continueHint, 'Until then, the manager’s key may be stored unencrypted on its disk.']
         : [continueHint],
     }
   }

@@ -47,7 +47,7 @@ interface OperationsDeps {
 }
 
 /**
- * How long Docker has to accept or reject an action. It may need to contact a registry. Also, after admitting a
+ * Timeout for Docker to accept or reject an action. It may need to contact a registry. Also, after admitting a
  * manager, the leader can stall for a minute, step down and still apply the change (Engine 20.10 on a busy host).
  */
 const ACCEPT_TIMEOUT_MS = 100_000
@@ -307,7 +307,9 @@ export class Operations {
       const appError =
         error instanceof AppError
           ? error
-          : new AppError('internal', 'The operation could not be followed.', { cause: error })
+          : new AppError('internal', 'Swarmdeck could not track the progress of the operation.', {
+              cause: error,
+            })
       log('warn', 'An operation could not be followed', {
         operationId: id,
         code: appError.code,

@@ -93,7 +93,7 @@ export function releasePins({ store, clusters, isChanging, log }: PinReleaseDeps
         .filter(({ pin }) => pin.constraints.length > 0)
         .map(
           ({ pin }) =>
-            `${pin.name} still has a temporary constraint, which Swarmdeck removes after its next start; to remove it yourself once the service runs, run: ${removePinCommand(pin)}`,
+            `${pin.name} still has a temporary constraint, which Swarmdeck removes after its next start; to remove the constraint yourself once the service is running, use: ${removePinCommand(pin)}`,
         )
     },
   }

@@ -114,7 +114,7 @@ export function createPeopleFeature(
       if (draft.role === 'admin' && draft.stacks !== null)
         throw new AppError('input.invalid', 'An admin cannot be limited to specific stacks.', {
           field: 'stacks',
-          hint: 'Choose the role operator or viewer.',
+          hint: 'Choose the operator or viewer role.',
         })
       const { id, token } = people.add({
         ...draft,

@@ -112,5 +112,5 @@ export function createRegistries(parts: {
 
 const createNotFoundError = (server: string): AppError =>
   new AppError('engine.notFound', `There are no credentials for ${server}.`, {
-    hint: 'Log in to it first.',
+    hint: 'Log in to the registry first.',
   })

@@ -205,7 +205,7 @@ function moveServiceStep(
           if (usesOnlyNew(current.value.Spec, move)) continue
           return {
             state: 'superseded',
-            detail: `Someone else moved ${name} off ${to.name} during the rotation`,
+            detail: `Someone else changed ${name} to stop using ${to.name} during the rotation`,
           }
         }
       } catch (error) {

@@ -32,7 +32,7 @@ export function rotationPreview(plan: RotationPlan, context: RotationContext): P
       ...affected
         .slice(0, rest > 1 ? MAX_LISTED_SERVICES : affected.length)
         .flatMap((service) => describeMove(plan, service, context)),
-      ...(rest > 1 ? [consequence('busy', `${rest} more services move.`)] : []),
+      ...(rest > 1 ? [consequence('busy', `${rest} more services move to this version.`)] : []),
       ...(affected.length === 0 && unrelated.length === 0
         ? [
             existing !== null && existing.users.length > 0
@@ -44,7 +44,7 @@ export function rotationPreview(plan: RotationPlan, context: RotationContext): P
         consequence(
           'idle',
           `${name} is unchanged and still used by ${formatList([...new Set(users.map(({ service }) => service))], 6)}.`,
-          'It was not created by a rotation, so it may be unrelated. To move all services to one version, select it in the list of versions.',
+          'It was not created by a rotation, so it may be unrelated. To move all services to one version, select that version in the list of versions.',
         ),
       ),
       ...databasePasswordWarnings(plan, context),
@@ -74,7 +74,7 @@ export function rotationPreview(plan: RotationPlan, context: RotationContext): P
     confirm: existing === null ? `Rotate ${from.base}` : `Move to ${to}`,
     destructive: pruned.length > 0,
     typedName: pruned.length > 0 ? from.base : null,
-    note: affected.length > 1 ? 'Can be stopped between services.' : null,
+    note: affected.length > 1 ? 'You can stop the rotation after any service.' : null,
   }
 }
 
@@ -87,8 +87,8 @@ const stackFileWarning = ({ kind, to, existing }: RotationPlan, stack: string): 
     'warn',
     `Update the file of stack ${stack} to use ${to}.`,
     existing?.stack === stack
-      ? `Set name: ${to} on this ${kind}, without external: true. It belongs to the stack and is removed with it.`
-      : `Set external: true and name: ${to} on this ${kind}, or the next deploy reverts the services. It is kept when the stack is removed.`,
+      ? `Set “name: ${to}” on this ${kind}, without “external: true”. The ${kind} belongs to the stack and is removed with the stack.`
+      : `Set “external: true” and “name: ${to}” on this ${kind}, or the next deploy reverts the services. The ${kind} is kept when the stack is removed.`,
   )
 
 /** Databases read their password file only during initialization. */
@@ -146,7 +146,7 @@ function describeMove(
           consequence(
             'warn',
             `${name} has ${service.running} of ${service.desired} tasks running.`,
-            'The remaining services wait until all of its tasks are running, and are not updated if that fails.',
+            'The remaining services wait until all tasks of this service are running. If its update fails, they are not updated.',
           ),
         ]
       : []),

@@ -58,7 +58,7 @@ export function findVolumeSwapRisks(
       service: name,
       volumes: [used.Source],
       text: `${name} would mount ${next.Source} instead of ${used.Source} at ${used.Target}.`,
-      detail: `Its current data stays in ${used.Source} and is not copied, so it starts with empty or old data. Keep ${used.Source}, or use Migrate under Storage to copy the data.`,
+      detail: `Its current data stays in ${used.Source} and is not copied, so the service starts with empty or old data. Keep ${used.Source}, or use Migrate under Storage to copy the data.`,
     }
   })
 }
@@ -106,7 +106,7 @@ export function findNodeMoveRisk(
   if (first !== undefined && targets.some((id) => !unusableNodes.some((each) => each.id === id))) {
     return risk(
       `${name} would start on another node, without ${data(unusableNodes.map(({ id }) => id))}.`,
-      `${first.reason}. A local volume does not move with a task, so it starts with empty or old data. To move the data, restore a backup on another node or migrate the volume to a share.`,
+      `${first.reason}. A local volume does not move with a task, so the service starts with empty or old data. To move the data, restore a backup on another node or migrate the volume to a share.`,
     )
   }
   if (!startsTasks(change) || first !== undefined) return null
@@ -119,11 +119,12 @@ export function findNodeMoveRisk(
   if (change.isPinned === true || eligible.every((id) => location.nodes.includes(id))) return null
   const text = `${name} may move to another node, without ${data(location.nodes)}.`
   const node = location.nodes.length === 1 ? nodes.get(location.nodes[0] ?? '') : undefined
-  if (node === undefined) return risk(text, 'Add constraints that keep it on those nodes.')
+  if (node === undefined)
+    return risk(text, 'Add constraints that keep the service on the nodes that have its data.')
   const constraint = constraintFor(node, nodes)
   const from = [...specFacts(change.before).constraints]
   return {
-    ...risk(text, `Add the constraint ${constraint} to keep it there.`),
+    ...risk(text, `Add the constraint ${constraint} to keep the service on the node that has its data.`),
     pin: { node: node.hostname, from, to: [...from, constraint] },
   }
 }

@@ -31,10 +31,10 @@ export function ensureSameMajor(before: RawSpec, after: RawSpec): RawSpec {
     })
   throw new AppError(
     'input.invalid',
-    `${prefix}. Changing the image alone cannot migrate it to ${majorOf(engine, to)}.`,
+    `${prefix}. Changing the image alone cannot migrate the data to ${majorOf(engine, to)}.`,
     {
       field: 'image',
-      hint: 'Use Upgrade… on the app’s page or on the service’s Database tab. It dumps the data and loads it into a new volume.',
+      hint: 'Choose “Upgrade…” on the app’s page or on the service’s Database tab. The upgrade dumps the data and loads it into a new volume.',
       details: { raise: { service: before.Name, image: to } },
     },
   )
@@ -50,7 +50,7 @@ export function assertSafeRollback(current: RawSpec, previous: RawSpec): void {
       `A rollback would give ${current.Name} the data of another version.`,
       {
         field: 'service',
-        hint: 'On the service’s Database tab, use Switch… next to that version.',
+        hint: 'On the service’s Database tab, choose “Switch…” next to that version.',
       },
     )
 }

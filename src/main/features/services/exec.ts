@@ -302,7 +302,7 @@ async function startExec(
     leftovers: () =>
       [...mayBeRunning].map(
         (target) =>
-          `A command may still be running in ${formatTarget(target)}. To find it, run there: docker top ${target.container.slice(0, 12)}`,
+          `A command may still be running in ${formatTarget(target)}. To find it, run this on that node: docker top ${target.container.slice(0, 12)}`,
       ),
   }
 }

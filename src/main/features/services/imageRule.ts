@@ -111,7 +111,7 @@ export async function findReasonToSkip(
       'image.unresolved',
       `${name} was not updated: it was deployed without a digest, so it is unknown whether ${tagOf(image)} has changed.`,
       {
-        hint: 'Run Change image once yourself to record the digest. Deploy its stack with registry credentials to keep it.',
+        hint: 'Run “Change image” manually once to record the digest. To keep the digest, deploy the service’s stack with registry credentials.',
       },
     )
   }
@@ -131,7 +131,7 @@ export async function findReasonToSkip(
     const reason = `${name} keeps its image: ${describeImage(image)} failed or was rolled back before`
     if (action.newest !== undefined || tagOf(image) === tagOf(current)) return reason
     throw new AppError('operation.failed', `${reason}.`, {
-      hint: 'Push a fixed image, or run Change image yourself to try this one again.',
+      hint: 'Push a fixed image, or run “Change image” manually to retry this image.',
     })
   }
 

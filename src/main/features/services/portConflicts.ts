@@ -65,7 +65,7 @@ export function findPortConflicts(
       severity: 'error',
       code: 'plan.portTaken',
       message: `Port ${requested.port} of ${requested.service} is already used by ${owner}${taken.host ? ' on its nodes' : ''}.`,
-      hint: 'Publish a different port, or remove it from the other service first.',
+      hint: 'Publish a different port, or remove this port from the other service first.',
       item: requested.service,
       place: null,
     })

@@ -72,7 +72,7 @@ export function removePreview(context: ServiceContext): Omit<ActionPreview, 'com
             consequence(
               'warn',
               `It is the database of ${database.app}.`,
-              'Use Remove… on its Database tab instead to also detach the app. You can then add it again later with its data.',
+              'To also detach the app, choose “Remove…” on the Database tab instead. You can then add the database again later with its data.',
             ),
           ]),
       ...(service.stack === null

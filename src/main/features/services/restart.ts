@@ -143,7 +143,7 @@ function runOncePreview({ service }: ServiceContext): PreviewBody {
             consequence(
               'warn',
               `If ${name} is a long-running service, scale it up instead.`,
-              `A rule runs it only while it has the label ${RUN_ONCE_LABEL}=true.`,
+              `A rule runs this service only if the service has the label ${RUN_ONCE_LABEL}=true.`,
             ),
           ]),
       ...(running > 0 ? [consequence('warn', 'The current run is stopped first.')] : []),
@@ -152,7 +152,7 @@ function runOncePreview({ service }: ServiceContext): PreviewBody {
         : [
             consequence(
               'idle',
-              'Its settings change until its next deploy.',
+              'The service’s settings are changed until the next deploy.',
               `${count === null ? 'It' : `It keeps ${pluralize(count, 'replica')},`} gets the label ${RUN_ONCE_LABEL}${count === null ? '' : ','} and updates all tasks at once without pausing.`,
             ),
           ]),

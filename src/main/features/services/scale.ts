@@ -143,7 +143,7 @@ function describeScaleDown(
     consequence(
       'hold',
       `Stops ${removed} of ${pluralize(live.length, 'task')}.`,
-      `Swarm first removes tasks that are not running, then tasks on the nodes that have the most. Current tasks: ${locations}.`,
+      `Swarm first removes tasks that are not running, then tasks on the nodes that run the most replicas. Current tasks: ${locations}.`,
     ),
     consequence('ok', `${pluralize(replicas, 'task')} ${replicas === 1 ? 'keeps' : 'keep'} running.`),
   ]

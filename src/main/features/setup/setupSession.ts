@@ -75,7 +75,7 @@ export class SetupSession {
     }
   }
 
-  /** Throws `input.invalid` with the field, or `setup.running`. */
+  /** Throws `input.invalid` if a field is invalid, and `setup.running` if the setup is running. */
   async change(patch: ChoicesPatch): Promise<void> {
     this.state.assertNotRunning()
     const { kind, choices: before, ended, scene: spec, begun } = this.state.document

@@ -114,7 +114,7 @@ function assertJoinedNotRemoved(
       `${name} cannot be removed because it has joined the swarm or counts as one of its managers.`,
       {
         field: 'choices.machines',
-        hint: 'If it is permanently unavailable, continue without it. Otherwise, undo the setup.',
+        hint: 'If the server is permanently unavailable, continue without it. Otherwise, undo the setup.',
       },
     )
   }

@@ -103,7 +103,7 @@ export async function applyObject(
         'engine.conflict',
         `The value of ${about} differs from the deployed value, and Swarm cannot change it.`,
         {
-          hint: 'Rotate it, or give it a new name in the file (name: …), for example with a version suffix.',
+          hint: 'Rotate it, or give it a new name with the “name” key in the file, for example with a version suffix.',
           ...(newName === undefined ? {} : { details: { newName } }),
           cause: error,
         },

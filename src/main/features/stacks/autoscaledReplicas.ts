@@ -34,7 +34,7 @@ export function withCurrentReplicas(
         severity: 'note',
         code: 'plan.scaledByLoad',
         message: `${service.name} keeps its ${current} replicas because an autoscaling rule manages it.`,
-        hint: `The file specifies ${requested}. To apply that, disable the rule in Automation.`,
+        hint: `The file specifies ${requested}. To apply that replica count, disable the rule in Automation.`,
         item: service.name,
         place: null,
       })

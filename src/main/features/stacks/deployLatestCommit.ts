@@ -39,7 +39,7 @@ export async function deployNewest(
     throw deployBlockedError(
       stack,
       'editsUnknown',
-      `its files were edited in Swarmdeck, and the repository no longer has the deployed commit to merge the edits from.`,
+      `its files were edited in Swarmdeck, and the repository no longer has the deployed commit, which is needed to merge the edits.`,
     )
   // Cloning can take minutes, so the cluster state is read again.
   const state = await tools.clusterState(signal)
@@ -55,7 +55,7 @@ export async function deployNewest(
     if (stacks.revisions.list(swarmId, stack)[0]?.revision.id !== last.revision.id)
       throw new AppError(
         'engine.conflict',
-        `${stack} was deployed while its newest commit was being planned.`,
+        `${stack} was deployed by another request while its newest commit was being planned.`,
         {
           hint: 'Check the stack’s history, then try again.',
         },
@@ -72,7 +72,7 @@ export async function deployNewest(
 
 const stackRemovedError = (stack: string): AppError =>
   new AppError('engine.notFound', `${stack} has no services because it was removed.`, {
-    hint: 'Deploy it from its history to bring it back.',
+    hint: 'To restore the stack, deploy a revision from its history.',
   })
 
 function assertNoRemovals({ stack, items }: StackPlan): void {
@@ -104,7 +104,7 @@ export async function deployNewestPreview(
     title: `Deploy the newest commit of ${stack}?`,
     intro: `Plans and deploys the newest files from ${git.ref === '' ? 'the default branch' : git.ref}.`,
     consequences: [
-      consequence('ok', 'Only services that the files change are updated.', ''),
+      consequence('ok', 'Only services whose definitions changed are updated.', ''),
       consequence('idle', 'Nothing is deployed if the files have errors or would remove a service.', ''),
     ],
     commands: [],

@@ -19,7 +19,7 @@ export function findHiddenDatabaseMounts(
       severity: 'warning',
       code: 'plan.databaseMount',
       message: `${name} loses its data whenever its task is replaced: ${storage.hiddenMount.source} is mounted at ${storage.hiddenMount.target}, which does not hold the data folder.`,
-      hint: `Mount it at ${storage.mountAt}.${live === null ? '' : ' Back up the running database first, and restore it after that deploy.'}`,
+      hint: `Change the mount target to ${storage.mountAt}.${live === null ? '' : ' Back up the running database first, and restore it after that deploy.'}`,
       item: name,
       place: null,
     }
@@ -50,7 +50,7 @@ export function checkSharePasswords(
         ...finding,
         severity: 'warning',
         message: `The password of the volume ${volume} may contain a comma, which would make the mount fail.`,
-        hint: 'Write each comma in the password twice (,,). If it has none, make the password the last option.',
+        hint: 'Write each comma in the password twice (,,). If the password has no comma, make the password the last option.',
       })
       return mount
     }

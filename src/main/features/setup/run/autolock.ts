@@ -20,7 +20,7 @@ import { assertUnlocked } from './swarmOwnership.ts'
 import type { RunContext, StepHandler } from './stepHandler.ts'
 
 const REQUEST_TIMEOUT_MS = 30_000
-/** How long an unlocked manager has to find the leader. */
+/** Timeout for a manager to find the leader after it is unlocked. */
 const REJOIN_TIMEOUT_MS = 25_000
 
 /** Turns autolock on (POST /swarm/update) and stores the key (GET /swarm/unlockkey). */
@@ -97,7 +97,8 @@ async function findUnlockKey({ tools, spec, signal }: RunContext): Promise<strin
 
 /**
  * Waits until a server is active in the swarm again, and unlocks it if needed.
- * Throws `swarm.locked` if the key is unknown, `swarm.unlockKeyWrong` or `timeout`.
+ * Throws `swarm.locked` if the key is unknown, `swarm.unlockKeyWrong` if the key is rejected, and `timeout` if
+ * the server does not become active in time.
  */
 export async function waitForRejoin(
   context: RunContext,
@@ -117,7 +118,8 @@ export async function waitForRejoin(
 
 /**
  * Unlocks a server that has become locked since an earlier run added it.
- * Throws `swarm.locked` if it is in another swarm or the key is unavailable, or `swarm.unlockKeyWrong`.
+ * Throws `swarm.locked` if the server is in another swarm or the key is unavailable, and `swarm.unlockKeyWrong`
+ * if the key is rejected.
  */
 export async function unlockMachine(
   context: RunContext,

@@ -63,7 +63,8 @@ export async function repairOverlayNetworking(context: RunContext): Promise<stri
 
 /**
  * Restarts Docker until the server is back in the swarm with working overlay networking.
- * Throws `docker.notRunning`, `engine.failed` if restarts do not help, or `timeout` if it does not become ready.
+ * Throws `docker.notRunning` if Docker does not start, `engine.failed` if restarts do not help, and `timeout` if
+ * the node does not become ready.
  * @returns false, without changing anything, if stopping Docker is unsafe or its init system is unknown
  */
 export const restartDocker = (context: RunContext, machine: MachineSpec): Promise<boolean> =>

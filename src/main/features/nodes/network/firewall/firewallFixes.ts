@@ -73,7 +73,7 @@ function remedyOf(
     machineId: at.id,
     label: direction === 'in' ? `Open ${label} on ${at.name}` : `Allow outgoing ${label} on ${at.name}`,
     commands,
-    note: `${direction === 'in' ? 'Opens it to' : 'Allows outgoing traffic to'} ${peers.join(', ')} only. Undo: ${opened.flatMap((each) => each.undo).join('; ')}`,
+    note: `${direction === 'in' ? 'Opens the port to' : 'Allows outgoing traffic to'} ${peers.join(', ')} only. Undo: ${opened.flatMap((each) => each.undo).join('; ')}`,
     runnable: true,
     ...(persistCommands === null ? {} : { keep: persistCommands }),
   }

@@ -61,14 +61,14 @@ export function compareAddresses(
     return warning(
       'address',
       `${first.address} is also used by ${duplicates.map((each) => each.name).join(' and ')}; ${best.address} on ${best.interface} is unique`,
-      'The other nodes need a unique address to reach this server. Advertise the unique one.',
+      'The other nodes need a unique address to reach this server. Advertise the unique address.',
     )
   const pool = context.targetSwarmId === null ? findOverlappingRange(best.address, context) : null
   if (pool !== null)
     return warning(
       'address',
       `${best.address} is in ${pool}, the range that Swarm uses for its first networks`,
-      'Containers on overlay networks could not reach servers in that range. Choose a different address pool for the swarm.',
+      'Containers on overlay networks would be unable to reach servers in that range. Choose a different address pool for the swarm.',
     )
   return own
 }

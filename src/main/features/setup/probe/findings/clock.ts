@@ -48,7 +48,7 @@ export function clockFinding(
   return blocking(
     'clock',
     text,
-    'The clock does not seem to be synchronized and will keep drifting. Logs and events will be out of order, and certificates are rejected once it is an hour behind.',
+    'The clock does not seem to be synchronized and will keep drifting. Logs and events will be out of order, and certificates are rejected once the clock is an hour behind.',
     remedies,
   )
 }

@@ -187,7 +187,7 @@ function accessFinding(inspection: Inspection): Finding {
         commands: reading.snap
           ? ['groupadd -f --system docker', addCommand, 'snap disable docker', 'snap enable docker']
           : [addCommand],
-        note: `${reading.snap ? 'Docker and its containers restart. ' : ''}Members of this group effectively have root access. It takes effect at the next login. To undo this, run: ${removeCommand}.`,
+        note: `${reading.snap ? 'Docker and its containers restart. ' : ''}Members of this group effectively have root access. The change takes effect at the next login. To undo this, run: ${removeCommand}.`,
       }),
     ],
     engine.kind === 'fails' ? engine.error : null,

@@ -69,7 +69,7 @@ export function mtuFinding(
   advertised?: string,
 ): Finding {
   const own = mtuAt(facts, advertised)
-  if (own === undefined) return passed('mtu', 'No address, so no MTU')
+  if (own === undefined) return passed('mtu', 'The MTU is unknown because the server has no address')
   const minMtu = Math.min(own, smallest ?? own)
   const differs = smallest !== null && smallest !== own
   if (minMtu >= DEFAULT_MTU_BYTES)

@@ -45,7 +45,7 @@ export function swarmFinding(
       return blocking(
         'swarm',
         `A manager of ${isInTargetSwarm ? 'this swarm' : swarmLabel}, which is locked`,
-        'Docker has been waiting for the unlock key since it started. Unlock it on the server, or leave that swarm.',
+        'Docker has been waiting for the unlock key since it started. Unlock the swarm on the server, or leave that swarm.',
         leave,
       )
     case 'error':
