@@ -22,7 +22,7 @@ export const hints = {
   timeout: 'Check the network connection to the host, then try again.',
   internal: 'This is a bug in Swarmdeck. Open an issue and include the details.',
 
-  'connection.notFound': 'Choose a saved connection, or add it again.',
+  'connection.notFound': 'Choose a saved connection, or add the connection again.',
   'connection.notConnected': 'Connect first, or wait until the connection is restored.',
   'connection.ambiguous': 'Specify a connection with ?connection=ID.',
   'connection.readOnly': 'Turn off read-only mode in the connection settings to allow changes.',
@@ -36,20 +36,21 @@ export const hints = {
     'Use an ed25519, ECDSA or RSA key. Certificates and FIDO keys require the ssh command on Linux or macOS.',
   'ssh.passphraseNeeded': 'Enter the key’s passphrase, or add the key to your SSH agent.',
   'ssh.secretNeeded': 'Enter the password. It was not saved from the last session.',
-  'ssh.hostKeyUnknown': 'Compare the fingerprint with the one on the server, then trust it.',
+  'ssh.hostKeyUnknown':
+    'Compare the fingerprint with the one on the server, and trust the host key if they match.',
   'ssh.hostKeyChanged':
     'Find out why the key changed. If the server was reinstalled, remove its old entry from known_hosts.',
   'ssh.hostKeyRevoked': 'The key is marked @revoked in known_hosts. Do not connect; ask who revoked it.',
   'ssh.jumpFailed': 'Check that the jump host allows TCP forwarding and can reach the target.',
   'ssh.forwardRefused':
-    'Set AllowTcpForwarding yes in the server’s sshd_config, or push the image to a registry that all nodes can reach.',
+    'Set “AllowTcpForwarding yes” in the server’s sshd_config, or push the image to a registry that all nodes can reach.',
   'ssh.protocol': 'Check that an SSH server is listening on this port.',
 
   'docker.unreachable': 'Check the address, the port, and any VPN or firewall on the way to the host.',
   'docker.notFound': 'Install Docker on the host, or enter the path of its Docker socket.',
   'docker.notRunning': 'Start Docker on the host (systemctl start docker), then try again.',
   'docker.permission':
-    'Add the user to the docker group, give it passwordless sudo, or connect as a different user.',
+    'Add the user to the docker group, give the user passwordless sudo, or connect as a different user.',
   'docker.tooOld': 'Upgrade Docker to 20.10 or later.',
   'docker.tooNew':
     'Upgrade Swarmdeck. This Docker version no longer supports the API versions that this release uses.',
@@ -70,9 +71,9 @@ export const hints = {
   'swarm.unlockKeyWrong':
     'The key may have been rotated. Run docker swarm unlock-key on an unlocked manager to get the current one.',
   'swarm.quorumAtRisk':
-    'Bring managers back online or add one first. Force the change only if you accept losing quorum.',
-  'swarm.oldAddress': 'Renew the manager’s address on the Cluster page first. Workers can still join.',
-  'swarm.lastManager': 'Leaving will dissolve the swarm. Type its name to confirm.',
+    'Bring managers back online or add a manager first. Force the change only if you accept losing quorum.',
+  'swarm.oldAddress': 'Update the manager’s address on the Cluster page first. Workers can still join.',
+  'swarm.lastManager': 'Leaving will dissolve the swarm. Type the swarm’s name to confirm.',
 
   'nodeLink.none': 'Set up a connection for this node with its host, user and key.',
   'nodeLink.otherMachine': 'Enter the address that this computer uses to reach the node.',
@@ -86,7 +87,7 @@ export const hints = {
     'Check that the process in the container listens on all addresses, and that the node’s sshd_config allows TCP forwarding.',
   'terminal.notFound': 'Open a new terminal.',
   'terminal.noShell':
-    'Open a shell on the node instead, or enter a command that exists in the image in the terminal settings.',
+    'Open a shell on the node instead, or open the terminal settings and enter a command that exists in the image.',
   'terminal.tooMany': 'Close another terminal on this node first.',
   'setup.notFound': 'This setup was removed. Start a new one.',
   'setup.running': 'Wait for the setup to finish, or stop it.',
@@ -97,7 +98,7 @@ export const hints = {
     'Free up space at the destination, keep fewer backups, or choose another destination.',
   'backup.destinationRefused': 'Check the destination, its credentials and its permissions.',
 
-  'command.failed': 'Check the command output, fix the problem, then run it again.',
+  'command.failed': 'Check the command output, fix the problem, then run the command again.',
   'operation.failed': 'Fix the reported problem, then try again.',
 
   'compose.invalid': 'Fix the highlighted errors and try again.',
@@ -116,9 +117,10 @@ export const hints = {
   'registry.refused':
     'Check the user name and the password or token, and that the account has access to the registry.',
   'registry.helperFailed':
-    'Run the credential helper in a terminal on this computer to see the error, or save credentials in Swarmdeck, which take precedence.',
+    'Run the credential helper in a terminal on this computer to see the error. You can also save credentials in Swarmdeck to use instead of the helper.',
   'registry.unreachable': 'Check the registry’s address and that this computer can reach it.',
-  'volume.inUse': 'Stop everything that uses the volume first. The volume’s page has a list.',
+  'volume.inUse':
+    'First stop the services and containers that use the volume. They are listed on the volume’s page.',
   'volume.mountFailed': 'Check the server, the export, its permissions and any firewall in between.',
   'data.atRisk':
     'Keep the service on the node and volume that hold its data. To continue without the data, confirm the data loss (acceptDataLoss: true).',
@@ -131,7 +133,8 @@ export const hints = {
   'engine.invalid': 'Docker rejected the request. Fix the reported problem and try again.',
   'engine.failed': 'Check the Docker daemon log on the host, then try again.',
   'image.unresolved': 'Check the image name and tag, the registry, and your registry credentials.',
-  'link.lost': 'Swarmdeck is reconnecting. The data shown may be out of date until then.',
+  'link.lost':
+    'Swarmdeck is reconnecting. The data shown may be out of date until the connection is restored.',
   'desktop.failed': 'Check your operating system settings, then try again.',
   'store.failed': 'Check that the data folder is writable and the disk is not full.',
 } as const

@@ -50,7 +50,7 @@ export interface ConfirmFormProps {
   readonly errorAction?: ReactNode
   /** Shown below the error, for example an option to continue anyway. */
   readonly afterError?: ReactNode
-  /** Fields that affect `intro` and `consequences`. They are shown above that text, so they stay put when it changes. */
+  /** Fields that affect `intro` and `consequences`. Shown above both, so text changes do not move the fields. */
   readonly fields?: ReactNode
   /** Additional fields, shown between the consequences and the command. Use `data-autofocus` to focus one. */
   readonly children?: ReactNode

@@ -47,7 +47,10 @@ export const canSeeCluster = ({ clusters }: Pick<Access, 'clusters'>, connection
 export const formatRequiredRole = (needed: Role): string =>
   needed === 'admin' ? 'This requires the Admin role' : 'This requires the Operator or Admin role'
 
-/** @throws AppError `access.denied`, or `connection.notFound` for a cluster that the token cannot see */
+/**
+ * @throws AppError `access.denied` if the token lacks permission
+ * @throws AppError `connection.notFound` if the token cannot see the cluster
+ */
 export function assertAccess(
   { role: needed = 'viewer', clusters = 'all' }: AccessRequirement,
   access: Access,

@@ -30,7 +30,8 @@ export interface OwnStacks {
   /**
    * Checks access by looking up which stacks own the resources. A resource that is shared with a stack outside
    * the token's scope can be viewed but not changed.
-   * @throws AppError `engine.notFound` for a resource that the token cannot see, or `access.denied`
+   * @throws AppError `engine.notFound` if the token cannot see a resource
+   * @throws AppError `access.denied` if the token lacks permission
    */
   check(
     connectionId: string | null,

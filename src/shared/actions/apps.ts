@@ -179,7 +179,11 @@ export const splitTraffic = describeAction(
   {
     verb: () => 'Split traffic for',
     labels: ({ app, percent }) =>
-      onService(app, `Sending ${percent}% to the new ${app}`, `send ${percent}% to the new version`),
+      onService(
+        app,
+        `Sending ${percent}% of traffic to the new version of ${app}`,
+        `send ${percent}% of traffic to the new version`,
+      ),
     commands: () => [],
   },
 )

@@ -61,7 +61,8 @@ export const testBackup = describeAction(z.object({ kind: z.literal('backup.test
   isShared: true,
   verb: () => 'Test the backup of',
   repeats: true,
-  labels: ({ name }) => onVolume(name, `Testing the backup of ${name}`, 'test whether the backup restores'),
+  labels: ({ name }) =>
+    onVolume(name, `Testing the backup of ${name}`, 'test whether the backup can be restored'),
   commands: () => [],
 })
 

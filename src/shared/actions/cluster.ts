@@ -428,7 +428,7 @@ export const renewAddress = describeAction(
     labels: ({ node }) =>
       describeSwarmAction(
         `Updating the address of ${node}`,
-        `update the address of ${node} among the managers`,
+        `update the address that the other managers use for ${node}`,
       ),
     commands: ({ node }) => [
       '# on another manager',

@@ -11,7 +11,7 @@ export const HIDDEN_COMMAND = '…'
 
 const MAX_COMMAND_LENGTH = 16_384
 const NO_COMMAND = 'Enter a command.'
-const TIMEOUT_RANGE = `Enter 1 to ${MAX_EXEC_TIMEOUT_SECONDS} seconds.`
+const TIMEOUT_RANGE = `Enter a timeout from 1 to ${MAX_EXEC_TIMEOUT_SECONDS} seconds.`
 
 const command = z
   .union([z.string(), z.array(z.string())], 'Enter a shell command or a list of arguments.')
@@ -30,7 +30,7 @@ const schema = z.object({
   user: z
     .string()
     .max(100)
-    .regex(/^[\w.][\w.-]*(?::[\w.-]+)?$/, 'Enter a name or number, such as root or 1000.')
+    .regex(/^[\w.][\w.-]*(?::[\w.-]+)?$/, 'Enter a username or ID, such as root or 1000.')
     .optional(),
   workdir: z
     .string()

@@ -140,7 +140,7 @@ export const drainNode = describeAction(
     verb: () => 'Drain',
     labels: ({ node, scaleUpFirst }) => {
       const suffix = scaleUpFirst ? ', starting replacement tasks first' : ''
-      return onNode(node, `Draining ${node}`, `drain and wait until it is empty${suffix}`)
+      return onNode(node, `Draining ${node}`, `drain and wait until the node has no tasks${suffix}`)
     },
     commands: ({ node }) => [shellLine(['docker', 'node', 'update', '--availability', 'drain', node])],
   },
@@ -193,7 +193,7 @@ export const rebalance = describeAction(
       return labelsFor('cluster')(
         services.join(', '),
         `Rebalancing ${subject}`,
-        'restart one at a time to spread their tasks',
+        'restart services one at a time to spread their tasks',
       )
     },
     commands: ({ services }) =>

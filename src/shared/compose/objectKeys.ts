@@ -18,7 +18,7 @@ const external = (open: boolean) =>
   either(
     flag,
     map(
-      [key('name', text, 'The name in the swarm. Deprecated: use name with external: true instead.')],
+      [key('name', text, 'The name in the swarm. Deprecated: set “name” next to “external: true” instead.')],
       open ? { allowsUnknownSince: 0 } : {},
     ),
   )
@@ -33,7 +33,7 @@ export const networkKeys: readonly ComposeKey[] = [
     suggested('overlay', 'bridge', 'macvlan', 'ipvlan', 'host', 'none'),
     'The network driver. An overlay network connects containers across all nodes.',
   ),
-  key('driver_opts', driverOpts, 'Driver options, such as encrypted.'),
+  key('driver_opts', driverOpts, 'Driver options, such as “encrypted”.'),
   key('attachable', flag, 'Whether standalone containers can join the network.', { since: 2 }),
   key('internal', flag, 'Whether the network is isolated from external networks.'),
   key('external', external(false), externalDoc),
@@ -116,7 +116,7 @@ const clusterSpec = map(
 export const volumeKeys: readonly ComposeKey[] = [
   nameKey('volume', 4),
   key('driver', suggested('local'), 'The volume driver. Defaults to local.'),
-  key('driver_opts', driverOpts, 'Driver options, such as type, o and device for NFS.'),
+  key('driver_opts', driverOpts, 'Driver options, such as “type”, “o” and “device” for NFS.'),
   key('external', external(false), externalDoc),
   key('labels', listOrMap, 'Labels of the volume.'),
   key('x-cluster-spec', clusterSpec, 'Settings for a cluster volume (CSI).', { since: 10 }),

@@ -63,7 +63,11 @@ export const serviceKeys: readonly ComposeKey[] = [
     'How Swarm runs the service: replicas, updates, resources, placement.',
   ),
   key('environment', listOrMap, 'Environment variables for the container.'),
-  key('env_file', textOrTexts, 'Files with environment variables. Values under environment take precedence.'),
+  key(
+    'env_file',
+    textOrTexts,
+    'Files with environment variables. Values under “environment” take precedence.',
+  ),
   key('ports', ports, 'Ports to publish on the nodes.'),
   key('volumes', mounts, 'Volumes and folders that are mounted into the container.'),
   key(
@@ -101,7 +105,7 @@ export const serviceKeys: readonly ComposeKey[] = [
   key(
     'stop_grace_period',
     { kind: 'scalar', types: ['text'], format: 'duration' },
-    'How long the process has to stop before it is killed.',
+    'Time to wait for the process to exit before killing it.',
   ),
   key('sysctls', listOrMap, 'Kernel parameters of the container’s namespaces.'),
   key('ulimits', ulimits, 'Process limits, such as the number of open files.'),
@@ -124,7 +128,7 @@ export const serviceKeys: readonly ComposeKey[] = [
     'tmpfs',
     textOrTexts,
     'In-memory file systems to mount.',
-    ignored('Swarm ignores it; use a volume of type tmpfs instead.'),
+    ignored('Swarm ignores this key. Use a volume of type tmpfs instead.'),
   ),
   key(
     'build',
@@ -183,7 +187,7 @@ export const serviceKeys: readonly ComposeKey[] = [
     'network_mode',
     text,
     'Uses the network of the host or of another container.',
-    ignored('Swarm ignores it; join the external network “host” instead.'),
+    ignored('Swarm ignores this key. Attach the service to the external network “host” instead.'),
   ),
   key('pid', textOrNull, 'The process namespace.', ignored(namespaceReason)),
   key(
@@ -196,7 +200,9 @@ export const serviceKeys: readonly ComposeKey[] = [
     'restart',
     suggested('no', 'always', 'on-failure', 'unless-stopped'),
     'When to restart a container.',
-    ignored('Swarm uses it only if deploy.restart_policy is not set. Use that key instead.'),
+    ignored(
+      'Swarm uses this key only if deploy.restart_policy is not set. Use deploy.restart_policy instead.',
+    ),
   ),
   key('security_opt', texts, 'Security profiles.', ignored('docker stack deploy ignores this key.')),
   key(

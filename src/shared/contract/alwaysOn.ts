@@ -18,7 +18,7 @@ const admin = { role: 'admin', clusters: 'all' } as const
 export const alwaysOnContract = {
   /** Also checks whether the host is running. Null if no host is configured. */
   get: query(z.void(), alwaysOnHost.nullable(), admin),
-  /** Tests the connection first. Errors: `ssh.*`, `host.*`, `port.closed` if the service is not running. */
+  /** Tests the connection first. Errors: `port.closed` if the service is not running; `ssh.*`; `host.*`. */
   attach: command(z.object({ endpoint }), alwaysOnHost, admin),
   /** Disconnects from the always-on host without stopping it. */
   detach: command(z.void(), z.void(), admin),

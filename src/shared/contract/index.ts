@@ -73,7 +73,7 @@ export interface CallOptions {
   readonly signal?: AbortSignal
 }
 
-/** The typed client: `client.services.list({ connectionId })` resolves, `client.logs.read(…)` iterates. */
+/** The typed client. Queries and commands return promises, and streams return async iterables. */
 export type Client<C extends Contract = AppContract> = {
   readonly [D in keyof C]: {
     readonly [N in keyof C[D]]: C[D][N] extends Method

@@ -16,7 +16,7 @@ export const peopleContract = {
   add: command(personDraft, z.object({ person, token: z.string() }), { role: 'admin' }),
   /**
    * Revokes a token by ID or name, ends its sessions and disables the rules it owns. Returns the disabled rules.
-   * Errors: `engine.notFound`, `input.invalid` for the caller's own token
+   * Errors: `engine.notFound` for an unknown token, `input.invalid` for the caller's own token
    */
   revoke: command(z.object({ person: z.string().min(1) }), z.object({ disabledRules: z.array(ownedRule) }), {
     role: 'admin',

@@ -35,13 +35,13 @@ export const tasksContract = {
   addresses: query(onTask, z.array(z.object({ network: z.string(), address: z.string() })), {
     stacks: scopedByField('task'),
   }),
-  /** Errors: `engine.notFound`, `engine.conflict` if the task is not running. */
+  /** Errors: `engine.notFound` for an unknown task, `engine.conflict` if the task is not running. */
   processes: query(onTask, z.array(containerProcess), { stacks: scopedByField('task') }),
-  /** Errors: `engine.notFound`, `engine.invalid` if the path is not a folder. */
+  /** Errors: `engine.notFound` for an unknown task or path, `engine.invalid` if the path is not a folder. */
   files: query(onTask.extend({ path }), containerFolder, { role: 'operator', stacks: scopedByField('task') }),
   /**
    * Streams a file, or a folder as a tar archive: first its name and size, then base64 chunks.
-   * Errors: `engine.notFound`, `input.invalid` if it is too large.
+   * Errors: `engine.notFound` for an unknown task or path, `input.invalid` if the download is too large.
    */
   download: stream(
     'lossless',

@@ -97,7 +97,7 @@ export function findUpgradeProblem(engine: DatabaseEngine, from: string, to: str
   if (fromMajor === null) return null
   const { title } = engines[engine]
   if (byName(toMajor, fromMajor) < 0)
-    return `${title} ${toMajor} is older than ${fromMajor}, and may not load its dump.`
+    return `${title} ${toMajor} is older than ${fromMajor}, and may not be able to load a dump from the newer version.`
   const next = `${parseInt(fromMajor, 10) + 1}.0`
   return engine === 'mongodb' && byName(toMajor, next) > 0
     ? `${title} must be upgraded one major version at a time. Upgrade to ${next} first.`

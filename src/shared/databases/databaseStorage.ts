@@ -217,7 +217,7 @@ export function databaseStorage(
       mount !== null
         ? null
         : hidden === undefined
-          ? `No named volume holds the data folder ${folder}. Mount one at ${mountAt}.`
+          ? `No named volume holds the data folder ${folder}. Mount a named volume at ${mountAt}.`
           : `${hidden.source} is mounted at ${hidden.target}, but the data is in an anonymous volume at ${mountAt}, which is lost with the task. Mount ${hidden.source} at ${mountAt}.`,
     marker: `${folder}/${marker}`.slice(mountAt.length + 1),
   }

@@ -40,7 +40,7 @@ export const previewSettings = z.object({
     .default(3),
   /** Added or overridden variables. `{name}`, `{domain}` and `{branch}` expand to the preview's values. */
   env: z
-    .record(z.string().regex(/^[^=\s\0]+$/, 'A name cannot contain spaces or =.'), z.string().max(10_000))
+    .record(z.string().regex(/^[^=\s\0]+$/, 'A name cannot contain spaces or “=”.'), z.string().max(10_000))
     .default({}),
   /** Names of the app variables that previews inherit. Sharing is opt-in, because any variable can hold production credentials. */
   shared: names.default([]),

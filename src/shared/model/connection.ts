@@ -29,7 +29,7 @@ export const fingerprint = z
   .trim()
   .regex(
     /^SHA256:[A-Za-z0-9+/]{43}=?$/,
-    'Enter SHA256: followed by 43 characters, as printed by ssh-keygen -l.',
+    'Enter “SHA256:” followed by 43 characters, as printed by ssh-keygen -l.',
   )
 
 export const sshHop = z.object({

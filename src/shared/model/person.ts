@@ -9,7 +9,10 @@ export const personDraft = z.object({
     .trim()
     .min(1, 'Enter a name.')
     .max(60)
-    .regex(/^[\p{L}\p{N}][\p{L}\p{N} ._@-]*$/u, 'Use letters, digits, spaces and . _ @ - only.'),
+    .regex(
+      /^[\p{L}\p{N}][\p{L}\p{N} ._@-]*$/u,
+      'Use only letters, digits, spaces, periods, underscores, hyphens and “@”.',
+    ),
   role,
   /** Connection IDs. Null means all clusters, including those added later. */
   clusters: z.array(z.string().min(1)).min(1, 'Choose a cluster.').max(1000).nullable().default(null),

@@ -46,7 +46,7 @@ export const labelKey = z
   .trim()
   .min(1, 'Enter a key.')
   .max(128, 'A key must be at most 128 characters.')
-  .regex(/^[^\s=]+$/, 'A key cannot contain spaces or =.')
+  .regex(/^[^\s=]+$/, 'A key cannot contain spaces or “=”.')
   .refine((key) => key !== '__proto__', protoReason)
 /** z.record silently drops a `__proto__` key, so it is rejected before the record is parsed. */
 export const labels = z
@@ -58,7 +58,7 @@ export const labels = z
   })
   .pipe(z.record(labelKey, z.string().max(4096, 'A value must be at most 4096 characters.')))
 
-const envName = z.string().regex(/^[^=\s\0]+$/, 'A variable name cannot contain spaces or =.')
+const envName = z.string().regex(/^[^=\s\0]+$/, 'A variable name cannot contain spaces or “=”.')
 export const containerPath = z
   .string()
   .trim()

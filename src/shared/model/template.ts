@@ -30,7 +30,7 @@ export type FirstVisit = z.infer<typeof firstVisit>
 
 export const UNCHECKED_FIRST_VISIT: FirstVisit = {
   access: 'unknown',
-  note: 'Swarmdeck has not checked this template. Open it right after the deploy, and make sure that it asks for a password that only you know.',
+  note: 'Swarmdeck has not checked this template. Open the app right after deploying, and make sure that it requires a password that only you know.',
 }
 
 /** Tells the user how to access a stack that was just deployed from a template. */

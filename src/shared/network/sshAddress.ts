@@ -21,7 +21,7 @@ export const sshUser = z
   .trim()
   .min(1, 'Enter a user name.')
   .max(64, 'A user name can have at most 64 characters.')
-  .regex(/^[^\s@:/\\]+$/, 'A user name cannot contain spaces, @, : or slashes.')
+  .regex(/^[^\s@:/\\]+$/, 'A user name cannot contain spaces, colons, slashes or “@”.')
 
 export interface ParsedHop {
   readonly host: string

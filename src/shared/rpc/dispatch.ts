@@ -112,7 +112,7 @@ const stackScopeError = (): AppError =>
 
 /**
  * Checks that a stack-scoped token may access the requested objects. Returns null if there is nothing to check.
- * Errors: `access.denied`, or `engine.notFound` if an object belongs to another stack.
+ * Errors: `access.denied` if the token lacks permission, `engine.notFound` if an object belongs to another stack.
  */
 function checkStacks(
   { kind, rules }: Method,
@@ -128,7 +128,7 @@ function checkStacks(
   return access.stacks.check(typeof id === 'string' ? id : null, subject, mode, signal)
 }
 
-/** Errors: `input.invalid`, and `access.denied` or `connection.notFound` if the token lacks access. */
+/** Throws `input.invalid` if the input does not match the schema. See `assertAccess` for access errors. */
 function parseInput(
   { kind, input: schema, rules }: Method,
   input: unknown,

@@ -341,7 +341,7 @@ export const settings = {
     label: 'Attempt window',
     unset: '',
     placeholder: 'no limit',
-    note: 'only attempts within this time count',
+    note: 'period in which restart attempts are counted',
   },
   'update.parallelism': update.parallelism,
   'update.delayNs': update.delayNs,

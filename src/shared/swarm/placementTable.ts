@@ -147,7 +147,9 @@ function suggestRemedies(
 
   const volumes = service.data.localVolumes.filter((volume) => service.data.written.includes(volume))
   const hasData = mode.kind === 'replicated' && volumes.length > 0
-  const startsEmpty = hasData ? ` On another node, it starts with an empty volume ${volumes.join(', ')}.` : ''
+  const startsEmpty = hasData
+    ? ` On another node, the service starts with an empty volume ${volumes.join(', ')}.`
+    : ''
   const allowed = candidates.filter(({ node }) => meetsConstraints(node, service.constraints))
   const isNodeLost =
     allowed.length === 0
@@ -155,7 +157,7 @@ function suggestRemedies(
       : allowed.every(({ node }) => node.state === 'down')
   if (hasData && isNodeLost) {
     found.push({
-      title: 'Restore its data on another node',
+      title: 'Restore the service’s data on another node',
       detail: `The volume ${volumes.join(', ')} stays on its original node. Restore a backup on another node to move the service there.`,
       button: { label: 'Restore on another node…', does: { open: 'restore', name } },
     })
@@ -209,7 +211,7 @@ function suggestRemedies(
     const more = needs.maxPerNode + 1
     found.push({
       title: `Allow ${more} per node`,
-      detail: `${full.node.hostname} can take another replica. If it fails, ${more} replicas fail with it.`,
+      detail: `${full.node.hostname} can take another replica. If that node fails, ${more} replicas fail with it.`,
       button: {
         label: `Allow ${more}…`,
         does: edit({ field: 'maxPerNode', from: needs.maxPerNode, to: more }),
@@ -266,7 +268,7 @@ function suggestRemedies(
     const rest = candidates.filter((each) => onlyFailedRule(each)?.constraint === constraint).length
     found.push({
       title: 'Remove the constraint',
-      detail: `Without ${constraint}, ${rest === 1 ? `${unmet.node.hostname} fits` : `${rest} nodes fit`}.${startsEmpty}`,
+      detail: `Without ${constraint}, ${rest === 1 ? unmet.node.hostname : `${rest} nodes`} can run the task.${startsEmpty}`,
       button: {
         label: 'Remove constraint…',
         does: edit({

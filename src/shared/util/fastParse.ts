@@ -3,7 +3,7 @@ import { z } from 'zod'
 
 /** A schema is compiled once its total parse time exceeds this. */
 const COMPILE_AFTER_MS = 30
-/** A list this long indicates a large swarm, so the schema is compiled immediately. */
+/** Lists of this length or more indicate a large swarm, so the schema is compiled immediately. */
 const LONG_LIST_LENGTH = 500
 /** The first calls do not count toward the parse time, because schema initialization and app startup slow them down. */
 const WARM_UP_CALLS = 10

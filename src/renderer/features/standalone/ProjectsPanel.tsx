@@ -225,7 +225,7 @@ function TakeDownDialog({ connectionId, project, control }: TakeDownDialogProps)
       hasField={false}
     >
       <Checkbox
-        label="Remove its volumes too"
+        label="Also remove the project’s volumes"
         checked={volumes}
         onChange={(event) => setVolumes(event.currentTarget.checked)}
       />

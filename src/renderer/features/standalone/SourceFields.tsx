@@ -117,7 +117,7 @@ export function SourceFields({ form, onChange, onError, kinds, textLabel, placeh
         <PathInput
           kind="folder"
           label="Folder"
-          description="On the computer that runs Swarmdeck."
+          description="A path on the computer that runs Swarmdeck."
           placeholder="/home/me/shop"
           value={form.folder}
           onChange={(folder) => onChange({ folder })}

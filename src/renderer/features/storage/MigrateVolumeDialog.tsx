@@ -112,14 +112,14 @@ export function MigrateVolumeDialog({ connectionId, volume, control }: MigrateVo
             />
           </div>
           {(profiles.data?.length ?? 0) === 0 && (
-            <p className={classes.description}>Save an NFS or CIFS share first to migrate to it.</p>
+            <p className={classes.description}>To migrate to an NFS or CIFS share, save the share first.</p>
           )}
           {profile !== null && (
             <TextInput
               label="Folder in the share"
               placeholder="None"
               {...form.text('typedFolder')}
-              error={folder === null ? 'The path must not contain . or .. as a folder.' : undefined}
+              error={folder === null ? 'The path must not contain “.” or “..” segments.' : undefined}
               spellCheck={false}
             />
           )}
@@ -145,11 +145,14 @@ export function MigrateVolumeDialog({ connectionId, volume, control }: MigrateVo
                   {...form.field('copyFrom')}
                 />
               )}
-              <Checkbox label="Stop its services until the copy is done" {...form.checkbox('stopFirst')} />
+              <Checkbox
+                label="Stop services that use the volume while copying"
+                {...form.checkbox('stopFirst')}
+              />
               <TextInput label="Helper image for the copy" {...form.text('image')} spellCheck={false} />
             </>
           )}
-          <Checkbox label={`Remove ${volume.name} at the end`} {...form.checkbox('removeOld')} />
+          <Checkbox label={`Remove ${volume.name} after the migration`} {...form.checkbox('removeOld')} />
         </div>
       )}
     </DraftActionForm>

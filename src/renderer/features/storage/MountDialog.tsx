@@ -103,7 +103,7 @@ export function MountDialog({ connectionId, control, services = [], ...preset }:
             <Select
               label="Source"
               data={[
-                { value: defaultSource, label: 'Existing volume, or local' },
+                { value: defaultSource, label: 'Existing or new local volume' },
                 ...(profiles.data ?? []).map((each) => ({ value: each.id, label: each.name })),
               ]}
               {...form.select('of')}

@@ -65,7 +65,7 @@ export function NewVolumePage() {
   const cannotTest = useBlocked() !== null
   const [skippedFor, setSkippedFor] = useState<string | null>(null)
   const needsTest = warning === untestedWarning && !cannotTest && skippedFor !== JSON.stringify(share)
-  const blockedReason = needsTest ? 'Test it on every node first' : null
+  const blockedReason = needsTest ? 'Test the share on every node first' : null
   const save = () => {
     if (share === null) return
     openDialog('Save this share', (control) => (

@@ -54,7 +54,7 @@ export function VolumeOnNodes({
         empty={
           isComplete
             ? 'Each node creates the volume when a task first mounts it there.'
-            : 'Reading the nodes…'
+            : 'Loading volumes from the nodes…'
         }
         columns={[
           {

@@ -158,7 +158,7 @@ function VolumeHeader({
   isComplete,
 }: VolumeHeaderProps & { readonly isComplete: boolean }) {
   const act = useActionDialog()
-  const blocked = useBlocked() ?? (isComplete ? null : 'The nodes are still being read')
+  const blocked = useBlocked() ?? (isComplete ? null : 'Volumes are still being loaded from the nodes')
   const { status, word } = volumeStatus(volume)
   const { name, on } = volume
   const noNodeReason = on.length === 0 ? 'No reachable node has this volume' : null
@@ -275,7 +275,7 @@ function VolumeServices({ connectionId, volume: { name, services } }: VolumeServ
     ))
   return (
     <Panel
-      title="Services that mount it"
+      title="Services that mount this volume"
       count={services.length}
       flush
       action={
@@ -287,7 +287,7 @@ function VolumeServices({ connectionId, volume: { name, services } }: VolumeServ
       }
     >
       <SimpleTable
-        scrollLabel="How each service mounts it"
+        scrollLabel="How each service mounts this volume"
         rows={services}
         rowId={(service) => `${service.id} ${service.target}`}
         empty="No service mounts this volume. Standalone containers may still use it."

@@ -74,7 +74,7 @@ export function VolumeTargetPanel({
     <Panel title="Use the volume">
       <div className={classes.form}>
         <TextInput label="Volume name" placeholder="shop_data" {...form.text('name')} spellCheck={false} />
-        <SegmentedControl aria-label="Where it is used" data={targetChoices} {...form.field('way')} />
+        <SegmentedControl aria-label="Where to use the volume" data={targetChoices} {...form.field('way')} />
         {warning !== null && (
           <div className={classes.warning}>
             <StatusLabel status="warn">{warning}</StatusLabel>
@@ -114,7 +114,8 @@ function AddToStackSection({
   return (
     <>
       <p className={classes.description}>
-        Declare the volume in the stack’s file. Each node creates it automatically when a task starts there.
+        Declare the volume in the stack’s file. Each node creates the volume automatically when a task starts
+        there.
       </p>
       {isDescribed && (
         <div className={classes.yamlBox}>
@@ -148,7 +149,9 @@ function MountInServiceSection({ name, options, profile, disabledReason }: Secti
     ))
   return (
     <>
-      <p className={classes.description}>Mount the volume in an existing service. This restarts its tasks.</p>
+      <p className={classes.description}>
+        Mount the volume in an existing service. This restarts the service’s tasks.
+      </p>
       <div>
         <DisabledReason reason={blocked ?? disabledReason ?? noServicesReason}>
           <Button onClick={mount}>Mount in a service…</Button>

@@ -24,8 +24,8 @@ export function getShareWarning(
     .filter(({ outcome }) => !acceptableOutcomes.has(outcome))
     .map(({ hostname }) => hostname)
   if (failedNodes.length === 0) return null
-  if (failedNodes.length === test.lines.length) return 'It does not work on any node'
+  if (failedNodes.length === test.lines.length) return 'The share does not work on any node'
   return failedNodes.length > 2
-    ? `It fails on ${failedNodes.length} nodes`
-    : `It fails on ${failedNodes.join(' and ')}`
+    ? `The share test failed on ${failedNodes.length} nodes`
+    : `The share test failed on ${failedNodes.join(' and ')}`
 }

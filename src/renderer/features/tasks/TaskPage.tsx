@@ -229,7 +229,7 @@ function Header({ service, task, connectionId }: HeaderProps) {
 function getReplaceDisabledReason(service: Service, task: Task): string | null {
   if (task.phase !== 'running') return 'This task is not running'
   return service.restart === 'none'
-    ? 'Swarm would not start a new task, because the restart condition is none'
+    ? 'Swarm would not start a new task, because the restart condition is “none”'
     : null
 }
 

@@ -337,15 +337,15 @@ export function describeSelection(topology: Topology, selected: MapItemRef): str
       const sharedNetworks = firstService.networks.filter(({ ingress }) => !ingress)
       const reachabilityText =
         sharedNetworks.length === 0
-          ? 'It shares no network with other services.'
-          : `It reaches ${count(findReachableServices(topology, firstService).length, 'service')} through ${sharedNetworks.length > 2 ? `${sharedNetworks.length} networks` : sharedNetworks.map(({ name }) => name).join(' and ')}.`
+          ? 'This service shares no network with other services.'
+          : `This service can reach ${count(findReachableServices(topology, firstService).length, 'service')} through ${sharedNetworks.length > 2 ? `${sharedNetworks.length} networks` : sharedNetworks.map(({ name }) => name).join(' and ')}.`
       return `${count(tasks, 'task')} on ${count(nodes.size, 'node')}. ${reachabilityText}`
     }
     case 'stack':
       return `${count(selectedServices.length, 'service')} with ${count(tasks, 'task')} on ${count(nodes.size, 'node')}.`
     case 'network':
       return selectedServices.length === 0
-        ? 'No service uses it.'
+        ? 'No service uses this network.'
         : `${count(selectedServices.length, 'service')} with ${count(tasks, 'task')} on ${count(nodes.size, 'node')}.`
     default: {
       const own = [...(nodesOf(topology, selected) ?? [])]

@@ -104,8 +104,8 @@ function DemoInvitation({ isFirst: isFirstRun = false }: { readonly isFirst?: bo
         <h2>{isFirstRun ? 'Connect to a swarm, or explore the demo' : 'Explore a demo swarm'}</h2>
         <p>
           {isFirstRun
-            ? 'To add a cluster, connect to a manager, one of the servers that control the swarm. Pick a host found on this computer or enter an address; nothing is installed on it. The demo swarm is simulated inside Swarmdeck, so you can safely try everything.'
-            : 'It is simulated inside Swarmdeck. Tasks start, fail and move, and you can safely try everything.'}
+            ? 'To add a cluster, connect to a manager, one of the servers that control the swarm. Pick a host found on this computer or enter an address. Swarmdeck installs nothing on the host. The demo swarm is simulated inside Swarmdeck, so you can safely try everything.'
+            : 'The demo swarm is simulated inside Swarmdeck. Tasks start, fail and move, and you can safely try everything.'}
         </p>
       </div>
       <div className={classes.heroActions}>

@@ -119,7 +119,9 @@ const STALE_AFTER_MS = 3 * 60_000
 function FullestDisk({ glance: { fullestDisk } }: SummaryProps) {
   const now = useNow()
   if (fullestDisk === null)
-    return <UnknownValue reason="Disks are measured a minute after startup and while the cluster is open." />
+    return (
+      <UnknownValue reason="Disk usage is measured one minute after Swarmdeck starts, and while the cluster is open." />
+    )
   const { node, percent, at } = fullestDisk
   const isStale = now - Date.parse(at) > STALE_AFTER_MS
   return (

@@ -5,9 +5,9 @@ import { useEffect, useState, type RefObject } from 'react'
 const FAST_PX_PER_MS = 1.5
 /** Fast scrolling ends below this speed, at which the user can read the rows again. */
 const SLOW_PX_PER_MS = 0.8
-/** An interval this long between scroll events means that a frame was dropped. */
+/** The gap between two scroll events that indicates a dropped frame. */
 const DROPPED_FRAME_MS = 28
-/** Scrolling counts as stopped after this long without an event. */
+/** Time without a scroll event after which scrolling counts as stopped. */
 const IDLE_MS = 120
 
 interface ScrollSample {
