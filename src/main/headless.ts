@@ -82,7 +82,10 @@ async function main(): Promise<void> {
     // Print the port forwarding hint only in a terminal, because scripts expect exactly one line of output.
     const forward =
       isLoopback(listen) && process.stdout.isTTY ? forwardCommand(new URL(host.address), localHost) : null
-    if (forward !== null) console.log(`To open it on your own computer, run this there first:\n  ${forward}`)
+    if (forward !== null)
+      console.log(
+        `To open Swarmdeck from your own computer, first run this command on that computer:\n  ${forward}`,
+      )
     if (options.open) openInBrowser(address)
   } catch (error) {
     await app.close()

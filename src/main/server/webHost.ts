@@ -171,7 +171,9 @@ const tokenError = (presentedToken: string | null): AppError =>
   new AppError(
     'rpc.forbidden',
     presentedToken === null ? 'The token is missing.' : 'The token is invalid, revoked or expired.',
-    { hint: 'Send it as Authorization: Bearer TOKEN. Swarmdeck printed the token at startup.' },
+    {
+      hint: 'Send the token in the header "Authorization: Bearer TOKEN". Swarmdeck printed the token at startup.',
+    },
   )
 
 /** Describes the client for the list of people, such as `Firefox from 10.20.0.40`. */

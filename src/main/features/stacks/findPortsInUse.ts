@@ -56,7 +56,7 @@ function finding(
           `the container ${container}`,
           host
             ? `tasks of ${name} will fail there`
-            : `the routing mesh will take it over, so ${container} will be unreachable on that port`,
+            : `the routing mesh will take over the port, so ${container} will be unreachable on that port`,
         ]
   return {
     severity: 'warning',

@@ -361,7 +361,7 @@ export function findOlderObjects(
             severity: 'warning',
             code: 'plan.olderObject',
             message: `${service} will revert from ${kind} ${newer.object} to the older ${object}.`,
-            hint: `To keep ${newer.object}, set ${isOwn ? '' : 'external: true and '}name: ${newer.object} for this ${kind} in the file.`,
+            hint: `To keep ${newer.object}, set ${isOwn ? '' : '“external: true” and '}“name: ${newer.object}” for this ${kind} in the file.`,
             item: service,
             place: null,
           },

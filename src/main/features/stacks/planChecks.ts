@@ -142,7 +142,7 @@ export function findImageProblems(
         name,
         warning,
         restarts
-          ? 'Its tasks will restart, as with docker stack deploy. To keep the running digest, resolve only images that changed.'
+          ? 'The service’s tasks will restart, as with docker stack deploy. To keep the running digest, resolve only images that changed.'
           : 'Check the image name, the registry and your credentials.',
       ),
     ]
@@ -246,7 +246,7 @@ export function findOrphanedServices(orphans: readonly string[], prune: boolean)
       'plan.notInFile',
       null,
       `${formatList(orphans)} ${orphans.length === 1 ? 'is' : 'are'} in this stack but not in the file. ${orphans.length === 1 ? 'It' : 'They'} will not be removed.`,
-      'Prune to remove services that are no longer in the file.',
+      'Turn on the prune option to remove services that are no longer in the file.',
     ),
   ]
 }
@@ -270,7 +270,7 @@ export function findCronjobLabels(
     {
       severity: 'note',
       code: 'plan.cronjobLabels',
-      message: `swarm-cronjob does not run in this cluster, so the swarm.cronjob labels of ${formatList(jobs.map(({ name }) => name))} have no effect without a rule.`,
+      message: `swarm-cronjob does not run in this cluster, so the swarm.cronjob labels of ${formatList(jobs.map(({ name }) => name))} have no effect without an automation rule.`,
       hint: 'After the deploy, create rules from the labels on the Automation page.',
       item: first.name,
       place: null,

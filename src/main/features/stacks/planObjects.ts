@@ -182,7 +182,7 @@ const dataChanged = (name: string, newName: NewObjectName): PlanFinding => ({
     newName.kind === 'config'
       ? `The content of config ${name} differs from the deployed content, and Swarm cannot change it.`
       : `The value of secret ${name} differs from the deployed value, and Swarm cannot change it.`,
-  hint: `Give it a new name in the file (name: ${newName.name}). The deploy then creates it and switches the services over. The old one is kept.`,
+  hint: `Give the ${newName.kind} a new name in the file (“name: ${newName.name}”). The deploy then creates the new ${newName.kind} and switches the services to it. The old ${newName.kind} is kept.`,
   item: name,
   kind: newName.kind,
   place: null,

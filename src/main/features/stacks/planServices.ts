@@ -252,6 +252,6 @@ function inPlaceNote(before: Json, after: Json, count: number, running: number):
   if (count < running)
     return `${running - count} ${running - count === 1 ? 'task stops' : 'tasks stop'}; the others keep running`
   return hasPlacementChanged
-    ? 'Tasks move only if their node no longer matches'
+    ? 'Tasks move only if their node no longer matches the placement rules'
     : 'Updated in place; no tasks restart'
 }

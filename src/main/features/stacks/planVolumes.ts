@@ -86,7 +86,7 @@ function findUnpinnedData(service: DesiredService, { nodeVolumes, nodes }: Volum
         replicas === 1
           ? `${name} may move to another node, and its data in ${volumes} does not move with it.`
           : `The ${replicas} tasks of ${name} may run on different nodes, and each node has its own ${volumes}.`,
-      hint: `Pin it to one node with a constraint such as node.hostname == ${location}, or put the data on a network share.`,
+      hint: `Pin the service to one node with a constraint such as node.hostname == ${location}, or put the data on a network share.`,
       item: name,
       place: null,
     },
@@ -266,7 +266,7 @@ function findMissingShare(
       code: 'plan.shareMissing',
       message:
         nodesWithoutShare.length === 0
-          ? `The external volume ${name} is a share on ${share.hostname}, but ${names(uncheckedNodes)} could not be checked. On a node without it, ${formatList(services)} gets an empty local volume.`
+          ? `The external volume ${name} is a share on ${share.hostname}, but ${names(uncheckedNodes)} could not be checked. On a node without this volume, ${formatList(services)} gets an empty local volume.`
           : `The external volume ${name} is a share on ${share.hostname}, but on ${names(nodesWithoutShare)}, ${formatList(services)} would get ${local.length === 0 ? 'an empty' : 'a'} local volume instead.`,
       hint: `${local.length === 0 ? '' : `Remove the local volume on ${names(local)}. `}Create the share’s volume on those nodes under Storage, or declare it with driver_opts in the file.`,
       item: name,
@@ -281,7 +281,7 @@ const missingVolumeFinding = (name: string, services: readonly string[]): PlanFi
   severity: 'warning',
   code: 'plan.volumeMissing',
   message: `The external volume ${name} does not exist on any node that can run ${formatList(services)}. Each node will create an empty local volume.`,
-  hint: 'Create it first on those nodes, or correct its name.',
+  hint: 'Create the volume on those nodes first, or correct its name.',
   item: name,
   kind: 'volume',
   place: null,

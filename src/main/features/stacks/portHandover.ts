@@ -52,7 +52,7 @@ export function findPortCycles(services: readonly ServiceUpdate[]): PlanFinding[
     {
       severity: 'error',
       code: 'plan.portTaken',
-      message: `${formatList(cycle)} exchange published ports, but Swarm cannot assign a port that another service still uses.`,
+      message: `${formatList(cycle)} swap their published ports, but Swarm cannot assign a port that another service still uses.`,
       hint: `Deploy once without the ports of ${first}, then add them back and deploy again.`,
       item: first,
       place: null,

@@ -179,7 +179,7 @@ export function removeNetworksStep(
   }
 }
 
-/** How long to wait for Docker to stop listing a removed network. Until then, its name cannot be reused. */
+/** Timeout for Docker to stop listing a removed network. Its name cannot be reused while it is listed. */
 const NETWORK_RELEASE_TIMEOUT_MS = 20_000
 
 async function stillListed(

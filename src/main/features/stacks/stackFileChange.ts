@@ -81,7 +81,9 @@ async function prepareChange(
   const swarmId = (await tools.clusterState(signal)).info?.swarmId ?? ''
   const [from] = tools.stacks.revisions.list(swarmId, stack)
   if (from === undefined)
-    throw fileUnchangedError(`${stack} was not deployed from this Swarmdeck, so its file is not available.`)
+    throw fileUnchangedError(
+      `${stack} was not deployed from this Swarmdeck instance, so its file is not available.`,
+    )
   const { number, outcome } = from.revision
   // Do not edit the files of a failed deploy. Revisions from single-service updates have no plan and are allowed.
   if (from.document.plan !== null && /^(?:failed|rolledBack|stopped)$/.test(outcome))

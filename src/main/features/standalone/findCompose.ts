@@ -50,7 +50,7 @@ export async function findCompose(
   if (found.command === null)
     throw new AppError(
       'standalone.noCompose',
-      `There is neither docker compose nor docker-compose on ${host.address}.`,
+      `Neither “docker compose” nor “docker-compose” is installed on ${host.address}.`,
     )
   if (found.id === '')
     throw new AppError(

@@ -134,9 +134,13 @@ const checkLeftoversStep = (project: string): Step => ({
     const [remaining] = await listProjects(await tools.engine(signal), signal, project)
     if (remaining === undefined) return { state: 'done', detail: 'No containers are left' }
     const names = remaining.containers.map(({ name }) => name).join(', ')
-    throw new AppError('engine.conflict', `Compose left ${names} of ${project} behind.`, {
-      hint: 'Check the log. If you do not need these containers, remove them with docker rm.',
-    })
+    throw new AppError(
+      'engine.conflict',
+      `Compose did not remove these containers of ${project}: ${names}.`,
+      {
+        hint: 'Check the log. If you do not need these containers, remove them with docker rm.',
+      },
+    )
   },
 })
 
@@ -178,7 +182,7 @@ async function* runCompose(
       'host.commandFailed',
       `${cli.command} ${verb} failed${reason === '' ? '' : `: ${reason}`}.`,
       {
-        hint: 'Check its output in the log, fix the cause, then try again.',
+        hint: 'Check the Compose output in the log, fix the cause, then try again.',
         details: { code: result.code },
       },
     )

@@ -31,7 +31,7 @@ export async function projectPreview(
       isComposeV1(cli)
         ? 'Compose v1 reached end of life in 2023 and rejects newer keys. Install docker-compose-plugin on the host to get v2.'
         : '',
-      cli.asRoot ? 'It runs as root.' : '',
+      cli.asRoot ? 'Compose runs as root.' : '',
     ]
       .filter(Boolean)
       .join(' '),
@@ -86,8 +86,8 @@ export async function projectPreview(
         detail: existing.containers.map(({ name }) => name).join(', '),
       },
       action.volumes
-        ? { tone: 'bad', text: 'Its volumes and all their data are removed', detail: '' }
-        : { tone: 'ok', text: 'Its volumes stay', detail: '' },
+        ? { tone: 'bad', text: 'The project’s volumes and all their data are removed', detail: '' }
+        : { tone: 'ok', text: 'The project’s volumes are kept', detail: '' },
       composeNote,
     ],
     commands,
@@ -129,13 +129,13 @@ const isManagedBySwarmdeck = ({ name, folder }: ComposeProject): boolean =>
 
 const describeCredentials = (servers: readonly string[]): Consequence => ({
   tone: 'idle',
-  text: `Compose pulls with the saved credentials for ${servers.join(', ')}`,
-  detail: 'They are stored on the host only while Compose runs.',
+  text: `Compose pulls images with the saved credentials for ${servers.join(', ')}`,
+  detail: 'The credentials are stored on the host only while Compose runs.',
 })
 
 const describeExternalProject = ({ folder }: ComposeProject): Consequence => ({
   tone: 'warn',
-  text: `It was started outside Swarmdeck, from ${folder}`,
+  text: `The project was started outside Swarmdeck, from ${folder}`,
   detail:
     'Those files are kept but no longer used. Relative mounts will point to the uploaded files instead, so send the whole folder if it contains data.',
 })

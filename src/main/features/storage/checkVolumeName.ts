@@ -72,6 +72,6 @@ const optionsConflictError = (name: string, hostnames: readonly string[]): AppEr
 export const volumeExistsError = (name: string, hostnames: readonly string[]): AppError =>
   new AppError(
     'input.invalid',
-    `${formatSubject(hostnames)} a volume named ${name}, and the copy would mix with its data.`,
+    `${formatSubject(hostnames)} a volume named ${name}, and the copied files would be mixed with its existing data.`,
     { field: 'name', hint: 'Choose another name, or remove that volume first.' },
   )

@@ -95,7 +95,7 @@ export async function previewCreate(
         : [
             consequence(
               'idle',
-              `${formatList(same, 4)} ${same.length === 1 ? 'has' : 'have'} it already, with the same options.`,
+              `${formatList(same, 4)} ${same.length === 1 ? 'has' : 'have'} this volume already, with the same options.`,
             ),
           ]),
       ...(other.length === 0
@@ -104,7 +104,7 @@ export async function previewCreate(
             consequence(
               'bad',
               `${formatList(other, 4)} ${other.length === 1 ? 'has' : 'have'} a volume with this name but different options.`,
-              'Creating it fails there. Other nodes are not affected.',
+              'The volume cannot be created there. Other nodes are not affected.',
             ),
           ]),
       ...found.flatMap((each) =>

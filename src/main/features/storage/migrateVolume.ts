@@ -125,7 +125,7 @@ function testTargetStep(
     title: `Test ${request.name}`,
     async *run(_: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
       if (first === undefined || image === '')
-        return { state: 'skipped', detail: 'There is no node or image to test it with' }
+        return { state: 'skipped', detail: 'No node or image is available to test the share' }
       const target = { options: request.options, image, logins, createFolder }
       const test = async ({ id }: NodeRef) =>
         checkShareTarget(await tools.nodeHost(id, signal), target, signal)
@@ -137,7 +137,7 @@ function testTargetStep(
           const check = { from: volume, to: request, mode: 'check', image, logins } as const
           yield* copyData(await tools.nodeHost(node.id, signal), check, signal)
         }
-        return { state: 'done', detail: created ? 'Created the folder' : 'It can be mounted' }
+        return { state: 'done', detail: created ? 'Created the folder' : 'The share can be mounted' }
       } catch (error) {
         if (signal.aborted) return { state: 'stopped' }
         // Skip the test if it failed for an unrelated reason, such as the service's image having no shell.

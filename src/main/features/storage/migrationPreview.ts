@@ -30,7 +30,7 @@ export async function previewMigration(action: MigrateAction, context: ActionCon
   const body: PreviewBody = {
     subject: volume,
     title: `Migrate ${volume} to ${name}?`,
-    intro: `${alreadyExists ? `${name} already exists and is not changed` : creationText}. Services that use ${volume} switch to it.`,
+    intro: `${alreadyExists ? `${name} already exists and is not changed` : creationText}. Services that use ${volume} switch to ${name}.`,
     consequences: [
       ...(plan.isShare
         ? [
@@ -61,7 +61,7 @@ export async function previewMigration(action: MigrateAction, context: ActionCon
             ),
           ]),
       ...(services.length === 0
-        ? [consequence('idle', 'No service mounts it.')]
+        ? [consequence('idle', 'No service mounts this volume.')]
         : [
             consequence(
               'busy',
@@ -76,8 +76,8 @@ export async function previewMigration(action: MigrateAction, context: ActionCon
             local.length === 0 ? 'warn' : 'bad',
             `${volume} is removed from ${formatList(hostnames)} at the end.`,
             local.length === 0
-              ? 'Stopped containers that use it are removed too. The files it points to are not deleted.'
-              : 'Its data and the stopped containers that use it are deleted.',
+              ? 'Stopped containers that use the volume are removed too. The files that the volume points to are not deleted.'
+              : 'The volume’s data is deleted, along with any stopped containers that use the volume.',
           )
         : consequence('ok', `${volume} is kept, with its data.`, 'Remove it once the new volume works.'),
       ...details.unreachable.map(({ node, error }) =>
@@ -162,7 +162,7 @@ function describeCopies(
         'busy',
         `The data on ${node.hostname} is copied.`,
         holders.some(({ running }) => running) && stops.length === 0
-          ? 'Running containers on this node are using it.'
+          ? 'Running containers on this node are using the volume.'
           : '',
       ),
     ),

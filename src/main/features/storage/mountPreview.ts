@@ -44,7 +44,7 @@ export async function previewMount(action: MountAction, context: ActionContext):
     confirm: `Mount ${name}`,
     destructive: false,
     typedName: null,
-    note: 'You can undo this by unmounting it.',
+    note: 'You can undo this by unmounting the volume.',
   }
   return tools.stackFile.preview(context, action, specs, body, (stack) => [
     `The file of stack ${stack} does not include this mount.`,
@@ -70,8 +70,8 @@ function describeContents(
           service.desired > 1 ? 'warn' : 'idle',
           'Each node has a separate volume, so a task sees only the data on its own node.',
           existing.length === 0
-            ? 'No node has it yet, so it starts empty on each node.'
-            : `It currently exists on ${formatList(existing)}.`,
+            ? 'No node has this volume yet, so it starts empty on each node.'
+            : `The volume currently exists on ${formatList(existing)}.`,
         ),
     ...(others.length === 0
       ? []

@@ -66,7 +66,7 @@ export function moveServiceStep(
       } finally {
         kept.onEnd?.(
           result?.state ?? 'detached',
-          result?.detail ?? 'Swarmdeck stopped watching before it finished',
+          result?.detail ?? 'Swarmdeck stopped watching before the update finished',
         )
       }
       // Point the backup rules at the new volume, unless the service was rolled back to the old volume.
@@ -85,7 +85,7 @@ export function moveServiceStep(
       throw new AppError('engine.failed', `${name} is not running with the new volume. ${result.detail}.`, {
         hint:
           result.state === 'rolledBack'
-            ? `It uses ${move.from} again.`
+            ? `The service uses ${move.from} again.`
             : 'Check the service, then roll it back or correct the new volume’s options.',
       })
     },

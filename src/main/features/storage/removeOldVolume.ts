@@ -33,7 +33,7 @@ export const removeOldVolumeStep = (
         if (signal.aborted) return { state: 'stopped' }
         if (!(error instanceof AppError) || error.code !== 'volume.inUse' || attempt === MAX_ATTEMPTS)
           throw error
-        yield { detail: 'Waiting for the last container to release it' }
+        yield { detail: 'Waiting for the last container to release the volume' }
       }
       await pause(RETRY_DELAY_MS, signal)
     }

@@ -133,7 +133,7 @@ export async function previewRemove(
               `${formatList(users, 3)} ${users.length === 1 ? 'mounts' : 'mount'} it.`,
               action.force
                 ? 'The next task will create an empty volume instead.'
-                : 'It will not be removed. Unmount it from the service first.',
+                : 'The volume will not be removed. Unmount it from the service first.',
             ),
           ]),
       ...busy.map((each) =>
@@ -172,10 +172,10 @@ export async function previewRemove(
         : [
             consequence(
               'warn',
-              `${pluralize(stopped.length, 'stopped task container')} still ${stopped.length === 1 ? 'uses' : 'use'} it.`,
+              `${pluralize(stopped.length, 'stopped task container')} still ${stopped.length === 1 ? 'uses' : 'use'} the volume.`,
               action.force
                 ? 'These containers and their logs are removed too.'
-                : 'It is removed only if you force it.',
+                : 'The volume is removed only if you force the removal.',
             ),
           ]),
       ...found.flatMap((each) =>

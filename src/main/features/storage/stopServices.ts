@@ -101,7 +101,7 @@ export function pinServiceStep(
       if (pinned === null) return { state: 'stopped' }
       return pinned.value === null
         ? { state: 'skipped', detail: 'Not needed' }
-        : { state: 'done', detail: `It stays on ${pinned.value}` }
+        : { state: 'done', detail: `The service stays on ${pinned.value}` }
     },
   }
 }
@@ -226,7 +226,7 @@ function notStartedError(pin: Pin, reason: string, tools: StepTools): AppError {
       hint: `Open ${pin.name} to see the state of its tasks.`,
     })
   return new AppError('operation.failed', message, {
-    hint: `A temporary constraint keeps it with its data on ${nodeNames(pin.nodes, tools.state().nodes)} until it runs. To let it start elsewhere without that data, run: ${removePinCommand(pin)}`,
+    hint: `A temporary constraint keeps the service with its data on ${nodeNames(pin.nodes, tools.state().nodes)} until the service is running. To let the service start elsewhere without that data, run: ${removePinCommand(pin)}`,
   })
 }
 

@@ -51,7 +51,7 @@ function planReplacement({ service, raw, tasks, nodes }: ServiceContext, referen
     throw new AppError('engine.conflict', `${task.name} is not running.`)
   if (service.restart === 'none')
     throw new AppError('engine.conflict', `Swarm would not start another task of ${service.name}.`, {
-      hint: 'Its restart condition is none. Restart the service instead.',
+      hint: 'The service’s restart condition is “none”. Restart the service instead.',
     })
   const { RestartPolicy: policy, ContainerSpec: container } = policySpec.parse(raw.Spec).TaskTemplate
   return {
@@ -93,8 +93,8 @@ export function previewReplacement(context: ServiceContext, reference: string): 
         'hold',
         `${task.name} stops on ${node}.`,
         grace === null
-          ? `It is killed immediately, because ${service.name} restarts only tasks that fail.`
-          : `It has ${grace} s to stop gracefully before it is killed.`,
+          ? `The container is killed immediately, because ${service.name} restarts only tasks that fail.`
+          : `The container has ${grace} s to stop gracefully before it is killed.`,
       ),
       consequence(
         'busy',
@@ -129,7 +129,7 @@ export function previewReplacement(context: ServiceContext, reference: string): 
       ...(maxAttempts > 0
         ? [consequence('warn', `The replacement counts as one of ${maxAttempts} restart attempts.`)]
         : []),
-      consequence('idle', 'Files written inside its container are removed. Volumes are kept.'),
+      consequence('idle', 'Files written inside the task’s container are removed. Volumes are kept.'),
     ],
     confirm: 'Replace task',
     destructive: false,

@@ -114,7 +114,7 @@ function paginate(response: RestResponse, query: URLSearchParams): RestResponse 
   if (after !== null && from === 0)
     throw new AppError('input.invalid', `${after} is no longer in this list.`, {
       field: 'after',
-      hint: 'Start again from the first page, without the after parameter.',
+      hint: 'Start again from the first page, without the "after" parameter.',
     })
   const data = all.slice(from, from + pageSize)
   if (from + pageSize >= all.length) return { ...response, data }

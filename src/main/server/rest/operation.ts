@@ -41,7 +41,7 @@ export interface Wait {
 }
 
 export const waitQuery = z.object({
-  wait: z.coerce.number('Give a number of seconds.').min(0).max(3600).optional(),
+  wait: z.coerce.number('Enter a number of seconds.').min(0).max(3600).optional(),
 })
 export const operationQuery = connectionQuery.extend(waitQuery.shape)
 

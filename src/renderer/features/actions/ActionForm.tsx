@@ -148,7 +148,7 @@ export function ActionForm(props: ActionFormProps) {
         isEditing
           ? 'Nothing changes until you save the rule.'
           : isLater
-            ? 'Change it later in Automation.'
+            ? 'You can edit the rule later on the Automation page.'
             : (preview?.note ?? null)
       }
       confirm={isEditing ? 'Apply' : isLater ? 'Create rule' : (preview?.confirm ?? props.confirm)}
@@ -221,7 +221,7 @@ const withStackFile = (
 export interface RunActions {
   readonly busy: boolean
   readonly error: AppErrorData | null
-  /** For example, `media_ftp was rejected; 2 of 3 are in progress.` Undefined for a single action. */
+  /** For example, `The action on media_ftp was rejected; 2 of 3 actions are in progress.` Undefined for a single action. */
   readonly errorTitle: string | undefined
   readonly run: (actions: readonly ActionInput[]) => void
   readonly reset: () => void
@@ -253,7 +253,7 @@ export function useRunActions(
       } catch (error) {
         const title =
           actions.length > 1
-            ? `${targetOf(action)} was rejected; ${index} of ${actions.length} are in progress.`
+            ? `The action on ${targetOf(action)} was rejected; ${index} of ${actions.length} actions are in progress.`
             : undefined
         setState({ busy: false, accepted, error: errorData(error), errorTitle: title })
         return

@@ -79,7 +79,7 @@ export function DataRiskNotice({ connectionId, consent, isRule = false }: DataRi
             <b>{text}</b> {detail}
           </p>
         ))}
-        {isRule && <p>A rule stops with an error as long as this risk exists.</p>}
+        {isRule && <p>The rule will fail as long as this risk exists.</p>}
         {!isRule && (
           <Checkbox
             label="Continue without the current data"

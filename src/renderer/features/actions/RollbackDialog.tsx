@@ -66,7 +66,8 @@ export function RollbackDialog({ action, ...common }: RollbackDialogProps) {
                 label={versionOf(each.image)}
                 description={
                   <>
-                    Changes only the image. It ran until <RelativeTime at={each.until} suffix="ago" />.
+                    Changes only the image. This image ran until <RelativeTime at={each.until} suffix="ago" />
+                    .
                   </>
                 }
               />

@@ -24,7 +24,7 @@ export const FINDING_LABELS: Partial<Record<Finding, string>> = {
   memoryNearLimit: 'a service is close to its memory limit',
   outOfMemory: 'a service ran out of memory',
   throttled: 'a CPU limit slows a service down',
-  clockApart: 'a clock is wrong',
+  clockApart: 'a node’s clock is wrong',
   certificateEnds: 'a certificate expires soon',
 }
 export const METRIC_LABELS = { cpu: 'CPU', memory: 'Memory', disk: 'Disk' } as const

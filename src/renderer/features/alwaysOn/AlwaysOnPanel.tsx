@@ -40,7 +40,7 @@ export function AlwaysOnPanel() {
         <div className={classes.content}>
           <p>
             Rules, alerts and backups run only while Swarmdeck is running. To keep them running when this
-            computer is off, use a Linux server. First install the npm command <code>swarmdeck</code> there,
+            computer is off, use a Linux server. First install the <code>swarmdeck</code> npm command there,
             which is separate from the desktop app (see the{' '}
             <a href="/manual/install.html#the-npm-command" target="_blank" rel="noreferrer">
               manual

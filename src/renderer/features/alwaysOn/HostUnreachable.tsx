@@ -38,7 +38,9 @@ export function HostUnreachable({
           <div className={`${frame.notice} ${classes.content}`}>
             <ErrorNotice
               error={error}
-              title={isOtherVersion ? `${name} runs another version.` : `${name} is unreachable.`}
+              title={
+                isOtherVersion ? `${name} runs a different version of Swarmdeck.` : `${name} is unreachable.`
+              }
               onRetry={hasGivenUp ? () => location.reload() : reconnect}
               action={
                 isOtherVersion ? (
@@ -52,7 +54,7 @@ export function HostUnreachable({
                 )
               }
             />
-            {!hasGivenUp && <StatusLabel status="busy">Swarmdeck keeps trying.</StatusLabel>}
+            {!hasGivenUp && <StatusLabel status="busy">Swarmdeck keeps trying to reconnect.</StatusLabel>}
           </div>
         )}
       </main>

@@ -69,7 +69,7 @@ export function MoveClustersDialog({ host, control }: MoveClustersDialogProps) {
     <div className={classes.content}>
       <p>
         {host} connects to these clusters and runs their rules, even while this computer is off. The clusters
-        also stay here. Passwords and variables are sent over SSH, and stored encrypted on {host}.
+        also stay on this computer. Passwords and variables are sent over SSH, and stored encrypted on {host}.
       </p>
       {plans.isPending && <LoadingRows label={`Checking ${host}`} rows={3} />}
       {plans.isError && <ErrorNotice error={errorData(plans.error)} onRetry={() => void plans.refetch()} />}
@@ -172,13 +172,14 @@ function Notifications({ plans, host, heartbeat, onHeartbeat }: NotificationsPro
     [...new Set(plans.flatMap((plan) => plan[key]))].join(', ')
   const lines = [
     joinNames('channels') &&
-      `Webhooks that are copied: ${joinNames('channels')}. They also stay here, so both machines report a cluster’s alerts while this computer is on.`,
+      `Webhooks that are copied: ${joinNames('channels')}. They also stay on this computer, so both machines report a cluster’s alerts while this computer is on.`,
     joinNames('alertRules') && `Alert rules that are copied: ${joinNames('alertRules')}.`,
     joinNames('keptAlertRules') && `${host} keeps its own settings for: ${joinNames('keptAlertRules')}.`,
     ...first.localChannels.map(({ name, why }) => `Only on this computer: ${name} (${why}).`),
-    first.heartbeat === 'hostHasOwn' && `The heartbeat stays here, because ${host} has its own.`,
-    first.heartbeat === 'local' && 'The heartbeat stays here, because its URL points to this computer.',
-    first.heartbeat === 'none' && `To learn when ${host} itself stops, set a heartbeat in its settings.`,
+    first.heartbeat === 'hostHasOwn' && `The heartbeat is not moved, because ${host} has its own heartbeat.`,
+    first.heartbeat === 'local' && 'The heartbeat is not moved, because its URL points to this computer.',
+    first.heartbeat === 'none' &&
+      `To be notified when ${host} itself stops, set a heartbeat in its settings.`,
   ].filter(Boolean)
   return (
     <section className={classes.notifications} aria-label="Notifications">
@@ -187,7 +188,7 @@ function Notifications({ plans, host, heartbeat, onHeartbeat }: NotificationsPro
       {first.heartbeat === 'moves' && (
         <Checkbox
           label="Move the heartbeat"
-          description={`${host} sends it instead of this computer, so your monitor reports when ${host} is down.`}
+          description={`${host} sends the heartbeat instead of this computer, so your monitor reports when ${host} is down.`}
           checked={heartbeat}
           onChange={({ currentTarget }) => onHeartbeat(currentTarget.checked)}
         />
@@ -228,11 +229,11 @@ function MoveSummary({ plan, host }: { readonly plan: AlwaysOnMove; readonly hos
     registryLogins.length > 0 && `Registry credentials that are copied: ${registryLogins.join(', ')}.`,
     destinations.length > 0 &&
       `Backup destinations that are copied, with their credentials and passphrases: ${destinations.join(', ')}.`,
-    !isThere && passwords && 'Its passwords are copied.',
+    !isThere && passwords && 'The cluster’s passwords are copied.',
     !isThere &&
       logins.length > 0 &&
       `The SSH key of ${host} is added to ${logins.join(', ')}, and on all nodes.`,
-    ...staying.map(({ name, why }) => `“${name}” stays here: ${why}`),
+    ...staying.map(({ name, why }) => `“${name}” stays on this computer: ${why}`),
   ]
   return <span className={classes.effects}>{effects.filter(Boolean).join('\n')}</span>
 }

@@ -179,7 +179,7 @@ function AddressDialog({ connectionId, app, address, hasTraefik, control }: Addr
           label="Password"
           description={
             address.user !== '' && user === address.user
-              ? 'Leave empty to keep the current one.'
+              ? 'Leave empty to keep the current password.'
               : 'Stored as a hash.'
           }
           {...form.text('password')}

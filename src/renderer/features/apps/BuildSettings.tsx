@@ -105,7 +105,7 @@ function BuildDialog({ connectionId, app, nodes, control }: BuildDialogProps) {
       )}
       <Input.Wrapper
         label="Build secrets"
-        description="Available to RUN --mount=type=secret,id=NAME and not stored in the image. Leave a value empty to keep the saved secret."
+        description="Available to “RUN --mount=type=secret,id=NAME” and not stored in the image. Leave a value empty to keep the saved secret."
         error={form.errors['buildSecrets']}
       >
         <KeyValueEditor

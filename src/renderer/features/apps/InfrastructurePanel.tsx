@@ -70,7 +70,7 @@ export function InfrastructurePanel({ apps, commits }: InfrastructurePanelProps)
         {leastRecentlyChecked === undefined ? (
           <Item
             status="ok"
-            name="New commits are checked every minute"
+            name="Repositories are checked for new commits every minute"
             detail="while Swarmdeck or its browser host is running"
           />
         ) : (
@@ -207,7 +207,7 @@ function RegistryItem({ apps }: Pick<InfrastructurePanelProps, 'apps'>) {
       detail={
         node === undefined
           ? 'not running: new versions are copied over SSH'
-          : `on ${node.hostname}; ${unmigratedAppCount === 0 ? 'new nodes pull from it' : `${formatPlural(unmigratedAppCount, 'app moves', 'apps move')} there with the next deploy`}`
+          : `on ${node.hostname}; ${unmigratedAppCount === 0 ? 'new nodes pull from it' : `${formatPlural(unmigratedAppCount, 'app moves', 'apps move')} to this registry with the next deploy`}`
       }
     />
   )

@@ -42,7 +42,7 @@ export function NetworksField(props: NetworksFieldProps) {
           ? 'Overlay networks connect services across nodes. Join one to reach its services by name.'
           : reachable.length === 0
             ? 'No other services use these networks yet.'
-            : `Reaches ${formatNames(reachable)}`
+            : `The app can reach ${formatNames(reachable)}`
       }
       inputWrapperOrder={['label', 'input', 'description', 'error']}
       // Include selected networks that no longer exist, so that they can be deselected.

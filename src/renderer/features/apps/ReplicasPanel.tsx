@@ -46,7 +46,7 @@ export function ReplicasPanel({ service }: { readonly service: Service }) {
     >
       <ul className={classes.replicas}>
         {service.desired === 0 && tasks.length === 0 && (
-          <li className={classes.faint}>Stopped. Scale it up to start it.</li>
+          <li className={classes.faint}>Stopped. Scale the app up to start it.</li>
         )}
         {nodes.size > 0 && (
           <li>
@@ -72,7 +72,8 @@ export function ReplicasPanel({ service }: { readonly service: Service }) {
       )}
       {load !== undefined && (
         <Link className={classes.more} to={address.automation(connectionId)}>
-          A rule scales it from {load.min} to {load.max}, for {describeTrigger(load, [])}
+          A rule scales the app between {load.min} and {load.max} replicas, targeting{' '}
+          {describeTrigger(load, [])}
         </Link>
       )}
     </Panel>

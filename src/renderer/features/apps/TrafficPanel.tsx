@@ -200,7 +200,7 @@ function Steps({ next: { percent, grows, since }, name, disabledReason, isPendin
         ))}
       </ul>
       <p className={classes.faint}>
-        Traffic is rolled back automatically if a new task exits, or if error lines double and exceed 10 per
+        Traffic is rolled back automatically if a new task exits, or if logged errors double and exceed 10 per
         minute.
       </p>
     </section>
@@ -268,7 +268,9 @@ function VersionSummary({
         <dt>Error lines</dt>
         <dd>
           {errors === undefined || errors === null ? (
-            <UnknownValue reason={errors === null ? 'Its log cannot be read' : 'Not counted yet'} />
+            <UnknownValue
+              reason={errors === null ? 'This version’s log cannot be read' : 'Not counted yet'}
+            />
           ) : (
             `${errors} per minute`
           )}

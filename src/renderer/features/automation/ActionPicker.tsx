@@ -48,7 +48,7 @@ export function ActionPicker(props: ActionPickerProps) {
     if (revisions.error !== null) return errorData(revisions.error).message
     if (revisions.data === undefined) return null
     const gitSource = revisions.data[0]?.git
-    if (!gitSource) return `${target} was not deployed from Git with this Swarmdeck.`
+    if (!gitSource) return `${target} was not deployed from Git with this Swarmdeck instance.`
     if (!isBranch(gitSource)) return `${target} was deployed from a commit, so it has no branch to follow.`
     return followedStacks?.includes(target) ? `${target} already has a rule for new commits.` : null
   }

@@ -61,8 +61,8 @@ function describePreview(preview: Preview, range: 'day' | 'week'): string {
   const changes = replicas.filter((count, index) => index > 0 && count !== replicas[index - 1]).length
   const span = range === 'day' ? 'the last 24 h' : 'the last 7 d'
   return min === max
-    ? `In ${span}, it would have kept ${formatPlural(min, 'replica')}.`
-    : `In ${span}, it would have run ${min} to ${max} replicas, with ${formatPlural(changes, 'change')}.`
+    ? `In ${span}, this rule would have kept ${formatPlural(min, 'replica')}.`
+    : `In ${span}, this rule would have run ${min} to ${max} replicas, with ${formatPlural(changes, 'change')}.`
 }
 
 function HistoryChart({ preview: { times, needed, replicas } }: { readonly preview: Preview }) {

@@ -50,7 +50,7 @@ export const openRuleEditor = (rule: EditedRule, cluster: ClusterSnapshot): void
 
 const OVERLAP_OPTIONS = [
   { value: 'skip', label: 'Skip this run' },
-  { value: 'wait', label: 'Run as soon as it has finished' },
+  { value: 'wait', label: 'Run as soon as the previous run has finished' },
 ] as const
 
 /** Triggers that are only valid for a rule with a single action of the given `kind`. */
@@ -355,7 +355,7 @@ export function RuleEditor({ rule, cluster, control }: RuleEditorProps) {
               loading={remove.isPending}
               onClick={() => (isRemoving ? remove.mutate(rule.id ?? '') : setRemoving(true))}
             >
-              {isRemoving ? 'Remove it and its history' : 'Remove rule'}
+              {isRemoving ? 'Remove rule and history' : 'Remove rule'}
             </Button>
           )}
         </span>

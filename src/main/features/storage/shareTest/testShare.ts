@@ -312,8 +312,11 @@ function summarizeResults(lines: readonly ShareTestLine[]): string {
   const tried = lines.filter(({ outcome }) => outcome !== 'not-tried')
   const good = tried.filter(({ outcome }) => outcome === 'ok').length
   if (tried.length === 0) return 'No node could be tested'
-  if (good === tried.length) return good === 1 ? 'It works on the node' : `It works on all ${good} nodes`
-  return good === 0 ? 'It does not work on any node' : `It works on ${good} of ${tried.length} nodes`
+  if (good === tried.length)
+    return good === 1 ? 'The share works on the node' : `The share works on all ${good} nodes`
+  return good === 0
+    ? 'The share does not work on any node'
+    : `The share works on ${good} of ${tried.length} nodes`
 }
 
 const CLEANUP_CONCURRENCY = 8

@@ -262,7 +262,7 @@ async function assertUploadVisible(
   if (code !== 0)
     throw new AppError(
       'engine.invalid',
-      `Docker cannot write to ${folder} in ${name}: it is in memory (tmpfs).`,
+      `Docker cannot write to ${folder} in ${name}: the folder is in memory (tmpfs).`,
       {
         hint: 'Upload to another folder and move the files there in a terminal.',
       },

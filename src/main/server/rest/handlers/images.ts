@@ -80,9 +80,13 @@ function parseHours(text: string): number {
   const days = /^(\d+)d$/.exec(text)?.[1]
   const nanoseconds = days === undefined ? parseDuration(text) : Number(days) * 86_400e9
   if (nanoseconds !== null) return nanoseconds / 3600e9
-  throw new AppError('input.invalid', 'unused must be true, false or a duration such as 24h or 7d.', {
-    field: 'unused',
-  })
+  throw new AppError(
+    'input.invalid',
+    'The "unused" field must be true, false or a duration such as 24h or 7d.',
+    {
+      field: 'unused',
+    },
+  )
 }
 
 async function readAll(request: RestRequest): Promise<ImageInventory> {

@@ -178,7 +178,7 @@ export function DetectedSettingsPanel({
             <code>Dockerfile</code>
             {isEdited ? (
               <>
-                <span>edited, so the fields are disabled</span>
+                <span>edited manually, so the fields are disabled</span>
                 <Button
                   size="compact-xs"
                   variant="subtle"

@@ -150,7 +150,8 @@ function RepositoryStatus({ source, repository }: Omit<RepositoryPanelProps, 'on
           </Button>
         }
       >
-        The stack editor builds their images, too. To deploy one of them as an app, enter its folder above.
+        The stack editor builds the services’ images, too. To deploy a single service as an app, enter its
+        folder above.
       </AttentionNotice>
     )
   if (error !== null) return <ErrorNotice error={error} onRetry={read} />

@@ -176,7 +176,7 @@ function KindMenu({ variable, onChange }: VariableValueProps) {
 }
 
 const kindItems: Readonly<Record<VariableKind, string>> = {
-  value: 'Value, readable in the service',
+  value: 'Plain value, visible in the service spec',
   secret: 'Existing secret',
   newSecret: 'New secret',
 }

@@ -140,7 +140,7 @@ function PreviewSettingsDialog(props: PreviewSettingsProps & { readonly control:
           description={
             app.before === ''
               ? undefined
-              : `${app.name} runs “${app.before}”. Previews run only what you enter here.`
+              : `${app.name} runs “${app.before}”. Previews run only the command that you enter here.`
           }
           placeholder="none"
           {...form.text('before')}

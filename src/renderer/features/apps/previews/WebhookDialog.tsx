@@ -98,7 +98,7 @@ const confirmations = {
   ],
   turnOff: [
     'Turn off webhook',
-    'Its secret is deleted, and deliveries are refused for all apps and stacks of this cluster.',
+    'The webhook’s secret is deleted, and deliveries are refused for all apps and stacks of this cluster.',
   ],
 } as const
 
@@ -172,7 +172,7 @@ function WebhookDialog({
       />
       {!webhook.isSaved && (
         <AttentionNotice tone="warn" title="The secret will be lost when this host stops.">
-          Start it with --key-file FILE to keep the secret.
+          Start Swarmdeck with --key-file FILE to keep the secret.
         </AttentionNotice>
       )}
       <Tabs defaultValue={webhook.last?.server ?? guessServer(target.repository)}>
