@@ -58,7 +58,7 @@ function resolveProxyContext(
   if (node.state !== 'ready' || node.availability !== 'active')
     throw new AppError('input.invalid', `${hostname} is not accepting tasks.`, {
       field: 'node',
-      hint: 'Choose another manager, or activate it.',
+      hint: 'Choose another manager, or activate this node.',
     })
   if (isOlder(node.engineVersion, minEngineVersion))
     throw new AppError(
@@ -79,7 +79,7 @@ function resolveProxyContext(
       {
         hint: isTraefik(conflictingService.image)
           ? 'Apps use the existing Traefik.'
-          : 'Rename or remove it first.',
+          : 'Rename or remove that service first.',
       },
     )
   const hasNetwork = [...networks.values()].some(({ name }) => name === proxyNetwork.name)
@@ -158,12 +158,18 @@ export async function previewProxy(
       existing === null
         ? consequence(
             'busy',
-            `${proxyVersion} starts on ${node.hostname} and takes ports 80 and 443.`,
+            `${proxyVersion} starts on ${node.hostname} and uses ports 80 and 443.`,
             `Point your domains at ${node.address}, or at the public address that forwards to it.`,
           )
         : consequence('busy', 'Traefik restarts, so domains are unavailable for a few seconds.'),
       ...(isChangingNode
-        ? [consequence('warn', `Certificates stay on the previous node.`, `${node.hostname} gets new ones.`)]
+        ? [
+            consequence(
+              'warn',
+              `Certificates stay on the previous node.`,
+              `${node.hostname} gets new certificates.`,
+            ),
+          ]
         : []),
       request.staging
         ? consequence('warn', 'Staging certificates are for testing. Browsers do not trust them.')
@@ -185,7 +191,7 @@ export async function previewProxy(
     confirm: existing === null ? 'Set up Traefik' : isSame ? 'Update options' : 'Change settings',
     destructive: false,
     typedName: null,
-    note: existing === null ? 'Can be undone with Remove.' : isSame ? '' : 'Can be undone.',
+    note: existing === null ? 'To undo, remove Traefik.' : isSame ? '' : 'Can be undone.',
     commands:
       existing === null
         ? [

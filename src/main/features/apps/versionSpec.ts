@@ -84,7 +84,7 @@ function assertSchedulable(
   )
   const nodesWithImage = nodes.filter(({ id }) => nodeIds.has(id))
   if (eligibleNodes(nodesWithImage, constraints).length > 0) return
-  throw new AppError('engine.conflict', `No node that may run ${app} has the image.`, {
+  throw new AppError('engine.conflict', `The image is not on any node that is allowed to run ${app}.`, {
     hint:
       missing.length === 0
         ? `Its placement constraints are ${formatList(constraints)}.`

@@ -90,4 +90,4 @@ function describePendingCheck(check: NewVersion['check']): string {
 const portHint = ({ instead }: PortFinding): string =>
   instead === null
     ? 'Set the port that the app listens on. If it serves no requests, leave its health check empty.'
-    : `Set its port to ${instead}.`
+    : `Set the app’s port to ${instead}.`

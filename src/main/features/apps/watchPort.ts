@@ -168,7 +168,7 @@ export function diagnosePort(found: readonly Listener[] | null, port: number): P
   if (found === null || isOpen(found, port)) return null
   if (found.some((each) => each.port === port))
     return {
-      text: `The app listens on port ${port} of 127.0.0.1 only, so requests cannot reach it. Have it listen on 0.0.0.0`,
+      text: `The app listens on port ${port} of 127.0.0.1 only, so requests cannot reach it. Configure the app to listen on 0.0.0.0`,
       instead: null,
     }
   const others = found.filter(({ isLocal }) => !isLocal).map((each) => each.port)

@@ -103,7 +103,7 @@ export class Automation {
     // The replica count in an autoscaling rule's action is only a placeholder.
     if (rule.when.kind === 'load')
       throw new AppError('input.invalid', `${rule.name} runs only when the load changes.`, {
-        hint: 'Scale the service manually to change it now.',
+        hint: 'To change the replica count now, scale the service manually.',
       })
     if (this.#runner.isBusy(rule)) throw new AppError('engine.conflict', `${rule.name} is still running.`)
     this.#runner.start(rule, { trigger: 'manual', why: 'started manually' }, nextAt)

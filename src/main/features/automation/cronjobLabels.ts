@@ -63,7 +63,9 @@ export function proposeRule(service: LabeledService, defaultTimeZone: string): C
   const refuse = (problem: string): CronjobProposal => ({ service: name, label, rule: null, problem })
   if (label === '') return refuse('The label swarm.cronjob.schedule is missing.')
   if (!runsToCompletion(service))
-    return refuse('Docker restarts its task after each run. Set its restart condition to none.')
+    return refuse(
+      'Docker restarts this service’s task after each run. Set the service’s restart condition to none.',
+    )
   const [, timeZone = defaultTimeZone, expression = ''] =
     /^(?:(?:CRON_)?TZ=(\S+)\s+)?(.*)$/s.exec(label) ?? []
   try {

@@ -134,7 +134,9 @@ async function authorize(
 }
 
 const concurrentChangeError = ({ name }: AutomationRule): AppError =>
-  new AppError('engine.conflict', `“${name}” was changed at the same time.`, { hint: 'Try again.' })
+  new AppError('engine.conflict', `“${name}” was changed by another request while you were saving.`, {
+    hint: 'Try again.',
+  })
 
 /** Verifies that newly referenced services exist. Skips the check if the cluster is unreachable. */
 async function rejectMissingServices(

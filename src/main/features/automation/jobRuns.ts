@@ -64,9 +64,9 @@ export function jobRuns({ clusters, nodeLinks }: Pick<Core, 'clusters' | 'nodeLi
         }),
       )
       const count = counts.reduce((sum, each) => sum + each, 0)
-      return count === 0 ? [] : [`Removed ${pluralize(count, 'container')} of earlier runs`]
+      return count === 0 ? [] : [`Removed ${pluralize(count, 'container')} from earlier runs`]
     } catch (error) {
-      return [`Containers of earlier runs were not removed: ${errorMessage(error)}`]
+      return [`Containers from earlier runs were not removed: ${errorMessage(error)}`]
     }
   }
 

@@ -55,7 +55,9 @@ function parseCron(input: string): ParsedSchedule {
     throw invalidSchedule('A rule runs at most once a minute. Use one number from 0 to 59 for the seconds.')
   // A `?` here indicates a cron dialect whose sixth field is the year.
   if (fields[1] === '?' || fields[3] === '?')
-    throw invalidSchedule('Use ? only for a day. With six fields, the first field is the seconds.')
+    throw invalidSchedule(
+      'Use “?” only in the day-of-month or day-of-week field. With six fields, the first field is the seconds.',
+    )
   const maxima = [59, 23, 31, 12, 6]
   const standard = fields.map((field, index) =>
     // Rewrite `?` and steps such as `5/15`: the cron library misreads `0 3 1 * ?` as daily and rejects `5/15`.
@@ -106,7 +108,7 @@ function parseRepetition(text: string, startDate?: string, startTime?: string): 
   if (!fitsClock || startDate !== undefined) {
     if (window !== null || days.field !== '*' || offset !== undefined)
       throw invalidSchedule(
-        'With days or a time window, use an interval that divides the hour or the day, and no start date.',
+        'A schedule with specific days or a time window cannot have a start date, and its interval must divide evenly into an hour or a day.',
       )
     const { hour, minute } = parseTime(startTime ?? '00:00')
     return {
@@ -136,7 +138,7 @@ function parseWindow(texts: readonly string[], stepHours: number, hasDays: boole
   const input = texts.map((text) => parseTime(text.replace(/^24(?::00)?$/, '00:00')))
   const [from, to] = resolveHours(input)
   if (!from || !to || from.minute !== 0 || to.minute !== 0 || from.hour === to.hour)
-    throw invalidSchedule('A time window starts and ends on the hour, as in from 2:00 to 5:00.')
+    throw invalidSchedule('A time window must start and end on the hour, such as “from 2:00 to 5:00”.')
   const passesMidnight = to.hour !== 0 && to.hour < from.hour
   if (passesMidnight && from.mayBePm && texts[1]?.endsWith('am') === true)
     throw invalidSchedule('Add am or pm to the start of the time window.')
@@ -181,10 +183,12 @@ function parseTimesOfDay(text: string, startDate?: string): ParsedSchedule | nul
         : input.map((time) => (time.mayBePm ? { ...time, hour: toHour(time.hour) } : time))
     const [minute = 0, ...otherMinutes] = sortedUnique(times.map((time) => time.minute))
     if (otherMinutes.length > 0)
-      throw invalidSchedule('Several times need the same minute, as in 6:30 and 18:30. Or create two rules.')
+      throw invalidSchedule(
+        'All times in a schedule must have the same minute, such as 6:30 and 18:30. For different minutes, create separate rules.',
+      )
     const hours = sortedUnique(times.map(({ hour }) => hour))
     if (defaultTimes === TWICE_A_DAY && hours.length !== 2)
-      throw invalidSchedule('Enter two times, as in twice a day at 6 and 18.')
+      throw invalidSchedule('Enter two times, such as “twice a day at 6 and 18”.')
     return {
       cron: `${minute} ${hours.join()} ${days.fields}`,
       words: `${days.words} at ${formatList(hours.map((hour) => formatTime({ hour, minute })))}`,

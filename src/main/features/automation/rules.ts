@@ -43,7 +43,7 @@ export class Rules {
     const when = keepId === undefined ? this.#resolveAlert(draft.when) : draft.when
     const id = keepId ?? randomUUID()
     if (store.find(id) !== null)
-      throw new AppError('engine.conflict', `A rule with the id of “${draft.name}” already exists.`)
+      throw new AppError('engine.conflict', `A rule with the same ID as “${draft.name}” already exists.`)
     const rule = skipPastAlerts(this.#deps, {
       ...draft,
       ...(keepId === undefined && { actions: this.#withImageMemory(draft, []) }),
@@ -115,17 +115,21 @@ const nextRunTime = ({ on, when }: Pick<AutomationRule, 'on' | 'when'>): Date | 
 
 function rejectIfFromLabels({ name, fromLabels }: AutomationRule): void {
   if (!fromLabels) return
-  throw new AppError('input.invalid', `“${name}” comes from labels of the service.`, {
-    hint: 'Change the labels that start with swarm.autoscaler, or stop following labels.',
+  throw new AppError('input.invalid', `“${name}” is managed by the service’s labels.`, {
+    hint: 'Change the labels that start with swarm.autoscaler, or turn off autoscaling by labels.',
   })
 }
 
 function validateRule({ when, actions }: Pick<AutomationRule, 'when' | 'actions'>): void {
   for (const action of actions) rejectUnlessRepeatable(action)
   if (when.kind === 'commit' && actions.some(({ kind }) => kind !== 'stack.deployNewest'))
-    throw new AppError('input.invalid', 'A rule for new commits can only deploy their stack.', {
-      field: 'actions',
-    })
+    throw new AppError(
+      'input.invalid',
+      'A rule for new commits supports only one type of action: deploying a stack from Git.',
+      {
+        field: 'actions',
+      },
+    )
   if (when.kind === 'load' && (actions.length > 1 || actions[0]?.kind !== 'service.scale'))
     throw new AppError('input.invalid', 'A load rule needs exactly one action, which scales a service.', {
       field: 'actions',

@@ -5,7 +5,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import type { Operations } from '../operations/index.ts'
 
-/** How long a stopped operation gets to clean up, such as restarting the services that a backup stopped. */
+/** Timeout for a stopped operation's cleanup, such as restarting the services that a backup stopped. */
 const STOP_TIMEOUT_MS = 10 * 60_000
 
 /**

@@ -185,7 +185,7 @@ function databaseItems(reference: string, { state, volumes, all }: Context): Bac
     ? failed(
         'engine.conflict',
         `${service.name} is not running, so its database cannot be dumped.`,
-        'Start it, or bring its node back, then back it up again.',
+        'Start the service or bring its node back online, then run the backup again.',
       )
     : failed(
         'engine.conflict',
@@ -273,7 +273,8 @@ function markAbandoned(
   )
   if (moved.length === 0) return item
   const message = `${name} on ${node} is no longer used by ${formatList(moved)}, so it does not hold the current data.`
-  const hint = 'Choose the volume that is in use now. For a rule, edit its data in Automation.'
+  const hint =
+    'Choose the volume that is in use now. If a rule runs this backup, edit the rule on the Automation page.'
   return { ...item, abandoned: new AppError('engine.conflict', message, { hint }) }
 }
 
@@ -344,7 +345,7 @@ function unreadableNodeError(
   if (error.code === 'volume.mountFailed') return AppError.fromData(error)
   return nodes.get(nodeId)?.state === 'down'
     ? new AppError('engine.conflict', `${hostname} is down, so its volumes cannot be read.`, {
-        hint: 'Bring the node back. If it is lost, restore its data on another node, then remove it from the swarm.',
+        hint: 'Bring the node back online. If the node is lost, restore its data on another node, then remove the lost node from the swarm.',
       })
     : new AppError('engine.conflict', `The volumes of ${hostname} cannot be read: ${error.message}`, {
         hint: error.hint,

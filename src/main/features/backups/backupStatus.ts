@@ -80,7 +80,7 @@ export function getBackupStatuses(
           state: 'unreached',
           why: hungNodes.has(node)
             ? `${node} cannot list its volumes, because a share is not responding.`
-            : `${node} cannot be reached. If it is lost, restore this volume on another node.`,
+            : `${node} cannot be reached. If the node is lost, restore this volume on another node.`,
         }
       : { state: 'unused', why: isOwn ? (findBackupProblems(series)[0]?.why ?? null) : null }
     return [
@@ -125,12 +125,12 @@ function getLostDatabaseStatus(
   if (isLost(node))
     return {
       state: 'unreached',
-      why: `${node} cannot be reached. If it is lost, restore this database on another node.`,
+      why: `${node} cannot be reached. If the node is lost, restore this database on another node.`,
     }
   if (!isLost(newest.node)) return null
   return {
     state: 'outOfDate',
-    why: `It now runs on ${node}, but was last backed up on ${newest.node}, which cannot be reached. If it started empty, restore it.`,
+    why: `It now runs on ${node}, but was last backed up on ${newest.node}, which cannot be reached. If the service started without its data, restore the backup.`,
   }
 }
 
@@ -167,7 +167,7 @@ export function findBackupProblems(backups: readonly StoredBackup[]): BackupProb
     const why =
       full === null
         ? 'The newest backup is empty. If that is expected, accept the size.'
-        : `A backup ${size}, but the previous one had ${formatPreciseBytes(full.bytes)}. The last full backup is kept until you accept the size or remove it.`
+        : `A backup ${size}, but the previous one had ${formatPreciseBytes(full.bytes)}. The last full backup is kept until you accept the size or remove that backup.`
     problems.push({ state: 'undersized', why })
   }
   return problems

@@ -374,7 +374,7 @@ const unreadableManifestsError = (paths: readonly string[]): AppError =>
   new AppError(
     'backup.damaged',
     `${pluralize(paths.length, 'backup is not listed because its manifest is', 'backups are not listed because their manifests are')} damaged or from a newer version of Swarmdeck.`,
-    { hint: `Repair ${formatList(paths)}, or move each with its data file out of the destination.` },
+    { hint: `Repair ${formatList(paths)}, or move each manifest and its data file out of the destination.` },
   )
 
 const isZstdError = (error: unknown): boolean =>

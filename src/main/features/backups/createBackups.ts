@@ -130,7 +130,8 @@ export function describeOmissions({ excluded, unsupported, skippedNodes }: Backu
       tone: 'idle',
       summary: `${pluralize(skippedNodes.length, 'node is', 'nodes are')} down`,
       names: skippedNodes,
-      advice: 'No service has data there. The volumes of standalone containers there are not backed up.',
+      advice:
+        'No service stores data on the skipped nodes. Volumes of standalone containers on those nodes are not backed up.',
     },
   ]
   return all.filter(({ names }) => names.length > 0)

@@ -44,7 +44,7 @@ const CAUSES: readonly Cause[] = [
   [
     /access denied|authentication ?failed|requires authentication|NOAUTH|WRONGPASS|no password supplied|root cannot log in|FATAL: +role .* does not exist/i,
     'the server rejected the credentials',
-    `Correct the credentials in the variables of the service, or ${COPY_FILES_HINT}.`,
+    `Correct the credentials in the service’s environment variables, or ${COPY_FILES_HINT}.`,
   ],
   [
     /max_allowed_packet/,
@@ -90,7 +90,7 @@ const CAUSES: readonly Cause[] = [
   [
     /connection refused|(?:can't|could not|failed to) connect|connection to server .* failed|server selection/i,
     'the server does not accept connections',
-    `Check that it is running. If a configuration file changes its port, also set the port in the command, or ${COPY_FILES_HINT}.`,
+    `Check that the database is running. If a configuration file changes its port, also set the port in the command, or ${COPY_FILES_HINT}.`,
   ],
   [/permission denied|operation not permitted/i, 'permission was denied'],
   [/corrupt|short read|wrong (?:RDB checksum|signature)|invalid page/i, 'the data is damaged'],

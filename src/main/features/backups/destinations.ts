@@ -226,7 +226,7 @@ export class Destinations {
           'This passphrase does not decrypt the existing backups at this destination.',
           {
             field: 'passphrase',
-            hint: 'Enter their passphrase. To use a new one, choose another folder.',
+            hint: 'Enter the passphrase of the existing backups. To use a new passphrase, choose another folder.',
           },
         )
       if (location.kind !== 's3') await place.write(MARKER_FILE, toStream(MARKER_TEXT), signal)

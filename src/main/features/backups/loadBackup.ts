@@ -105,7 +105,11 @@ export function explainLoadError(
     return new AppError(
       'operation.failed',
       `${isShare ? 'The share' : 'The node’s disk'} is full. The backup needs at least ${formatPreciseBytes(bytes)}.`,
-      { hint: isShare ? 'Free space on the share.' : 'Free space there, or restore on another node.' },
+      {
+        hint: isShare
+          ? 'Free space on the share.'
+          : 'Free up space on this node, or restore on another node.',
+      },
     )
   if (isShare && /operation not permitted|permission denied|read-only file system/i.test(error.message))
     return new AppError('operation.failed', 'The share does not let root write files and set their owners.', {

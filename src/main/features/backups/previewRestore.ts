@@ -63,7 +63,7 @@ export async function previewRestore(
           consequence(
             'bad',
             `${names} ${isSingleService ? 'leaves' : 'leave'} the share ${leftShare}.`,
-            `The new volume is on the disk of ${node.hostname}, so all replicas run there and fail with that node. To stay on the share, restore in place.`,
+            `The new volume is on the disk of ${node.hostname}, so all replicas run there and go down if that node fails. To stay on the share, restore in place.`,
           ),
         ]),
     ...pins.map(({ name, removed, added }) =>
@@ -93,7 +93,7 @@ export async function previewRestore(
           consequence(
             'warn',
             `${names} ${isSingleService ? 'is' : 'are'} stopped ${share === null ? 'for a few seconds' : 'on every node'} at the end.`,
-            `${isSingleService ? 'It keeps' : 'They keep'} running while the backup loads.${share === null ? '' : ' Stop clients of the share outside this swarm yourself.'}`,
+            `${isSingleService ? 'It keeps' : 'They keep'} running while the backup loads.${share === null ? '' : ' If clients outside this swarm use the share, stop them manually.'}`,
           ),
         ]),
   ]

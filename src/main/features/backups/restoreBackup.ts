@@ -399,7 +399,8 @@ class Restore {
     const staging = this.#staging
     if (staging === null && !this.#isPartial) return { state: 'skipped', detail: '' }
     try {
-      if (this.#mayBeMixed) return { state: 'skipped', detail: 'Kept, because the share may be incomplete' }
+      if (this.#mayBeMixed)
+        return { state: 'skipped', detail: 'Temporary data was kept because the share may be incomplete' }
       yield { detail: 'Removing temporary data' }
       const host = await this.#tools.nodeHost(node.id, signal)
       const options = { logins: this.#tools.logins, needsRepair: this.#phase === 'swapping' }

@@ -65,7 +65,7 @@ export async function verifyVolume(
             },
           )
         : new AppError('operation.failed', `A file of the backup is missing or incomplete in ${volume}.`, {
-            hint: 'Check the free space, and that nothing else writes there. Then restore again.',
+            hint: 'Check that the volume has free space and that nothing else is writing to it. Then restore again.',
           })
     }
   } finally {
@@ -176,7 +176,8 @@ async function* verifyService(
         reason = `its container on ${hostnameOf(nodeId)} could not be inspected`
       }
     }
-    if (verified.length > 0) return `${service.name} uses it on ${verified.toSorted().join(', ')}`
+    if (verified.length > 0)
+      return `${service.name} uses the restored data on ${verified.toSorted().join(', ')}`
     if (Date.now() > deadline) throw dataNotUsedError(service, reason, plan)
     await pause(POLL_INTERVAL_MS, signal)
   }

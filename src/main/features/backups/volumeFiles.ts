@@ -115,7 +115,7 @@ export async function* readArchive(
   // Check for the tar end marker, because Docker truncates the archive without reporting an error.
   if (bytes % TAR_BLOCK_BYTES !== 0 || tail.length < TAR_END_BYTES || tail.some((byte) => byte !== 0))
     throw new AppError('engine.conflict', `Files in ${volume} changed while they were read.`, {
-      hint: 'Pause or stop its services for the backup.',
+      hint: 'Pause or stop the services that use this volume during the backup.',
     })
 }
 

@@ -40,7 +40,7 @@ export function assertCanBackUp(node: SwarmNode, remaining: RemainingQuorum, con
       ? `${name} is the only manager, so the swarm cannot be changed while Docker is stopped.`
       : `Without ${name}, ${remaining.answering} of ${remaining.managers} managers are reachable, and quorum requires ${remaining.needed}.`,
     {
-      hint: 'Add managers or bring them back online first, or set consent to accept that the swarm cannot be changed for a few seconds.',
+      hint: 'Add managers or bring them back online first, or set “consent” to true to accept that the swarm cannot be changed for a few seconds.',
       details: { ...remaining },
     },
   )

@@ -125,7 +125,7 @@ const autolockConsequences = (name: string): Consequence[] => [
   consequence(
     'warn',
     `${name} restarts locked, and Swarmdeck unlocks it immediately.`,
-    'If Swarmdeck exits before then, unlock it manually.',
+    'If Swarmdeck exits before then, unlock the node manually.',
   ),
   consequence(
     'hold',

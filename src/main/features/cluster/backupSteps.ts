@@ -172,7 +172,7 @@ export function backupSteps(
       const wasDeleted = yield* job.close(signal)
       return wasDeleted
         ? { state: 'done', detail: 'Deleted' }
-        : { state: 'skipped', detail: 'They are deleted automatically within 15 minutes' }
+        : { state: 'skipped', detail: 'The files are deleted automatically within 15 minutes' }
     },
   }
   // Runs last, after the backup is saved. Needed only with autolock, because unlocking can break overlay networks.

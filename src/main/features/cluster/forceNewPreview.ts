@@ -31,7 +31,7 @@ export async function forceNewPreview(
         lostManagerAddresses.length === 0
           ? 'The other managers lose their manager role.'
           : `${formatList(lostManagerAddresses)} ${lostManagerAddresses.length === 1 ? 'loses its' : 'lose their'} manager role.`,
-        'Continue only if they are permanently lost. If they still have quorum among themselves, their recent changes are lost when they reconnect to this node.',
+        'Continue only if the other managers are permanently lost. If they still have quorum among themselves, their recent changes are lost when they reconnect to this node.',
       ),
       outside
         ? consequence(

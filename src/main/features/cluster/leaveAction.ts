@@ -113,7 +113,7 @@ async function leaveWithTimeout(
   } catch (error) {
     if (!timeout.signal.aborted || signal.aborted) throw error
     throw new AppError('timeout', `${name} is not responding because it is waiting for a swarm leader.`, {
-      hint: 'Bring the other managers back online. Or restart Docker on this node and leave before unlocking it.',
+      hint: 'Bring the other managers back online. Or restart Docker on this node and leave the swarm while the node is still locked.',
       cause: error,
     })
   } finally {
@@ -164,20 +164,20 @@ export function assertSafeToLeave({ name, state }: SwarmMembership, impact: Leav
         {
           details: { ...forcible, left, managers, needed },
           hint: quorum
-            ? 'Demote it first so that it leaves as a worker, or use force.'
-            : 'Add a manager or bring one back online, then demote this one. Use force only if you accept losing quorum.',
+            ? 'Demote this node first so that it leaves as a worker, or use force.'
+            : 'Add a manager or bring one back online, then demote this node. Use force only if you accept losing quorum.',
         },
       )
     }
     case 'unknown':
       if (state === 'locked') {
         throw new AppError('swarm.locked', `The swarm on ${name} is locked.`, {
-          hint: 'Unlock it first, or force it to leave and lose any swarm state that only this node has.',
+          hint: 'Unlock the swarm first, or force this node to leave. Forcing discards any swarm state that exists only on this node.',
           details: forcible,
         })
       }
       throw new AppError('swarm.quorumAtRisk', `${name} is a manager of a swarm that has no leader.`, {
-        hint: 'Bring the other managers back online first, or force it to leave and lose any swarm state that only this node has.',
+        hint: 'Bring the other managers back online first, or force this node to leave. Forcing discards any swarm state that exists only on this node.',
         details: forcible,
       })
   }

@@ -52,7 +52,7 @@ function describeUndo(impact: LeaveImpact): string {
   if (impact.kind === 'swarm') return 'Cannot be undone, except from a backup.'
   return losesQuorum(impact)
     ? 'The node can rejoin only after quorum is restored.'
-    : 'It can rejoin as a new node with a join token.'
+    : 'The node can rejoin as a new node with a join token.'
 }
 
 async function impactConsequences(
@@ -79,12 +79,12 @@ async function impactConsequences(
           ? consequence(
               'warn',
               `${name} still counts as one of ${impact.managers} managers, but offline.`,
-              `That leaves ${impact.left} reachable, and quorum requires ${impact.needed}. Demote it first so that it no longer counts.`,
+              `That leaves ${impact.left} reachable, and quorum requires ${impact.needed}. Demote this node first so that it no longer counts.`,
             )
           : consequence(
               'bad',
               'The swarm loses quorum.',
-              `That leaves ${impact.left} of ${impact.managers} managers reachable, and quorum requires ${impact.needed}, so nothing can be changed. Demote it first, or add a manager.`,
+              `That leaves ${impact.left} of ${impact.managers} managers reachable, and quorum requires ${impact.needed}, so nothing can be changed. Demote this node first, or add a manager.`,
             ),
         consequence('hold', 'The swarm lists the node as down until you demote and remove it.'),
       ]
@@ -106,7 +106,7 @@ async function impactConsequences(
       return [
         consequence(
           'bad',
-          `Any swarm state that only ${name} has is lost.`,
+          `Any swarm state that exists only on ${name} is lost.`,
           state === 'locked'
             ? 'The node is locked, so the other managers cannot be checked. If it is the last manager, the swarm is deleted.'
             : 'The swarm has no leader, so the other managers cannot be checked. If too few remain, the swarm is lost.',

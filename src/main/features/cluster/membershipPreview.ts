@@ -78,7 +78,7 @@ export async function joinPreview(
   const managers = action.remoteAddrs.map(withPort).join(', ')
   return {
     title: `Join ${name} to the swarm at ${managers}?`,
-    intro: 'The token decides whether it becomes a worker or a manager.',
+    intro: 'The token determines whether the node becomes a worker or a manager.',
     consequences: [
       consequence(
         'ok',

@@ -198,7 +198,7 @@ function renewSteps(
     title: `Promote ${name} again`,
     always: true,
     async *run(tools, signal) {
-      if (!progress.demoted) return { state: 'skipped', detail: 'It is still a manager' }
+      if (!progress.demoted) return { state: 'skipped', detail: 'The node is still a manager' }
       const helperTools = toolsFor(helper.id, tools)
       const outcome = yield* changeRole(helperTools, manager, 'manager', signal)
       if (outcome.state !== 'done') return outcome
@@ -207,7 +207,7 @@ function renewSteps(
         getNode(engine, manager.id, limit),
       )
       const raftAddress = seen?.value.manager?.address ?? ''
-      if (!progress.isWorker) return { state: 'done', detail: 'It stays a manager, at its old address' }
+      if (!progress.isWorker) return { state: 'done', detail: 'The node stays a manager, at its old address' }
       if (hostOf(raftAddress) !== hostOf(old.now)) {
         throw new AppError('engine.failed', `${name} still advertises ${raftAddress} to other managers.`)
       }
@@ -219,9 +219,9 @@ function renewSteps(
     title: `Make ${helper.hostname} a worker again`,
     always: true,
     async *run(tools, signal) {
-      if (!progress.raised) return { state: 'skipped', detail: 'It is still a worker' }
+      if (!progress.raised) return { state: 'skipped', detail: 'The node is still a worker' }
       if (progress.demoted)
-        return { state: 'skipped', detail: 'It is now the only manager, so it was not demoted' }
+        return { state: 'skipped', detail: 'The node is now the only manager, so it was not demoted' }
       const outcome = yield* changeRole(toolsFor(manager.id, tools), helper, 'worker', signal)
       if (outcome.state === 'done') progress.raised = false
       return outcome

@@ -83,12 +83,12 @@ const testRestoreConsequences = (name: string, reportedBy: string): Consequence[
   consequence(
     'bad',
     `That swarm is still running: ${reportedBy} reports a leader. ${name} gets a test copy of it.`,
-    `Its services also start on ${name} and use the same shares, databases and registries. Isolate ${name} from those first.`,
+    `Its services also start on ${name} and use the same shares, databases and registries. Isolate ${name} from those systems first.`,
   ),
   consequence(
     'warn',
     'The existing nodes stay in the original swarm.',
-    `Do not join them to ${name}. To delete the copy, run docker swarm leave --force on it.`,
+    `Do not join them to ${name}. To delete the copy, run docker swarm leave --force on ${name}.`,
   ),
 ]
 
@@ -156,7 +156,7 @@ async function expiryConsequences(
     consequence(
       'warn',
       'The certificate in this backup has expired.',
-      'The node gets a new one during the restore. Other nodes with expired certificates must leave with --force and rejoin.',
+      'The node gets a new certificate during the restore. Other nodes with expired certificates must leave with --force and rejoin.',
     ),
   ]
 }

@@ -100,7 +100,7 @@ function keyConsequencesWhenOff(isSaved: boolean, unreachable: readonly string[]
     consequence(
       'hold',
       'Swarmdeck deletes the saved unlock key.',
-      'All managers are reachable, so none still needs it. Backups that require this key keep their copy.',
+      'All managers are reachable, so no manager needs the key anymore. A copy of the key is kept for each backup that requires it.',
     ),
   ]
 }
@@ -137,7 +137,7 @@ export async function unlockKeyPreview(
         ? consequence(
             'hold',
             'Swarmdeck replaces the saved key with the new one.',
-            'Backups that require the old key keep their copy.',
+            'A copy of the old key is kept for each backup that requires it.',
           )
         : consequence('hold', 'You can view the new key afterward.'),
     ],
@@ -184,7 +184,7 @@ export async function caPreview(engine: Engine, signal: AbortSignal): Promise<Pr
           consequence(
             'warn',
             `${formatList(unreachable)} ${isSingleNode ? 'is' : 'are'} not ready and ${isSingleNode ? 'blocks' : 'block'} the rotation.`,
-            `The old root stays trusted until ${isSingleNode ? 'it is' : 'they are'} back or removed.`,
+            `The old root CA stays trusted until ${isSingleNode ? 'it is' : 'they are'} back or removed.`,
           ),
         ]
   return {
@@ -197,7 +197,13 @@ export async function caPreview(engine: Engine, signal: AbortSignal): Promise<Pr
         'This happens automatically and takes seconds to minutes. Tasks keep running.',
       ),
       ...(rotating
-        ? [consequence('warn', 'A rotation is already in progress.', 'This one replaces it.')]
+        ? [
+            consequence(
+              'warn',
+              'A rotation is already in progress.',
+              'The new rotation replaces the current rotation.',
+            ),
+          ]
         : []),
       ...blockers,
       consequence(

@@ -27,7 +27,7 @@ export async function settingsPreview(
     confirm: 'Change settings',
     destructive: false,
     typedName: null,
-    note: changed.length === 0 ? null : 'You can change them back at any time.',
+    note: changed.length === 0 ? null : 'You can change the settings back at any time.',
   }
 }
 

@@ -55,14 +55,14 @@ export async function readSurvivor(
       'engine.conflict',
       'The swarm has a leader, so there is no need to force a new cluster.',
       {
-        hint: 'Doing so would needlessly remove the other managers.',
+        hint: 'Forcing a new cluster would needlessly remove the other managers.',
       },
     )
   }
   if (other !== null) {
     throw new AppError(
       'engine.conflict',
-      `${other} reports that the swarm has a leader, although ${name} cannot reach it.`,
+      `${other} reports that the swarm has a leader, although ${name} cannot reach the leader.`,
       {
         hint: `Forcing a new cluster on ${name} would split the swarm in two. Unlock the node, fix its connection to the other managers, or have it leave and rejoin.`,
       },
@@ -78,7 +78,7 @@ export async function readSurvivor(
   if (key === null) {
     throw new AppError('input.invalid', 'The unlock key is required because autolock is on.', {
       field: 'key',
-      hint: 'Enter the key that docker swarm unlock-key printed. It cannot be retrieved without quorum.',
+      hint: 'Enter the key that you saved from “docker swarm unlock-key”. The key cannot be retrieved without quorum.',
     })
   }
   return { standing, machine, key, outside }

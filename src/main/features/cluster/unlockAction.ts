@@ -37,7 +37,7 @@ export async function runUnlock(
   if (key === undefined) {
     throw new AppError('input.invalid', 'No unlock key is saved for this swarm.', {
       field: 'key',
-      hint: 'Enter the key that docker swarm unlock-key printed.',
+      hint: 'Enter the key from the output of “docker swarm unlock-key”.',
     })
   }
   assertNotRedacted(key, 'key')
@@ -66,7 +66,7 @@ async function readMembershipWithRetry(engine: Engine, signal: AbortSignal): Pro
   }
 }
 
-/** How long Docker may stay busy with the previous key. */
+/** Timeout for Docker to finish processing the previous unlock attempt. */
 const BUSY_TIMEOUT_MS = 20_000
 const RETRY_DELAY_MS = 1000
 /** Docker 20.10 aborts an unlock request, even with the correct key, if it arrives right after a wrong key. */

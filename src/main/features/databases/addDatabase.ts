@@ -92,7 +92,7 @@ async function findRetainedDatabase(
   if (retained?.engine !== action.engine)
     throw invalidInputError('name', `There is already a secret named ${passwordSecretName(name)}.`, hint)
   const { image, node, volume } = retained.data
-  const message = `${volume} on ${node} has the data of an earlier ${name}, for ${formatMajorVersion(retained.engine, image)}.`
+  const message = `${volume} on ${node} has the data of a removed database named ${name}, which ran ${formatMajorVersion(retained.engine, image)}.`
   if (
     action.image !== undefined &&
     majorOf(retained.engine, action.image) !== majorOf(retained.engine, image)
@@ -143,7 +143,7 @@ async function planAdd(action: AddDatabase, context: ActionContext) {
   else if (node.hostname !== retained.data.node)
     throw invalidInputError(
       'node',
-      `The data of an earlier ${name} is on ${retained.data.node}.`,
+      `The data of a removed database named ${name} is on ${retained.data.node}.`,
       'Choose that node, or another name.',
     )
   else
@@ -152,7 +152,7 @@ async function planAdd(action: AddDatabase, context: ActionContext) {
       node,
       tools,
       signal,
-      `Remove the secret ${passwordSecretName(name)} to start empty, or choose another name.`,
+      `Remove the secret ${passwordSecretName(name)} to start with an empty database, or choose another name.`,
     )
   const draft = databaseDraft({ name, record, image, volume, node }, [...state.nodes.values()])
   const newNetwork =
@@ -207,12 +207,12 @@ export const add = defineAction<'database.add'>({
           ? consequence(
               'busy',
               `${formatMajorVersion(action.engine, image)} starts on ${node.hostname}, with the new volume ${volume}.`,
-              `It runs only there, and is down when ${node.hostname} is down.`,
+              `The database runs only on ${node.hostname} and is unavailable when that node is down.`,
             )
           : consequence(
               'hold',
-              `${formatMajorVersion(action.engine, image)} starts on ${node.hostname} with the data of the earlier ${name}.`,
-              `It reuses the volume ${volume} and its password. For an empty database, choose another name.`,
+              `${formatMajorVersion(action.engine, image)} starts on ${node.hostname} with the data of the removed database ${name}.`,
+              `The volume ${volume} and the previous password are reused. For an empty database, choose another name.`,
             ),
         ...(await nodeWarnings(action.engine, image, node, context)),
         ...(freeBytes < LOW_DISK_BYTES
@@ -229,8 +229,8 @@ export const add = defineAction<'database.add'>({
             ]),
         consequence(
           'ok',
-          `Only ${action.app} can reach it, over the network ${name}.`,
-          `No port is published. Its ${retained === null ? 'generated ' : ''}password is the secret ${passwordSecretName(name)}.`,
+          `Only ${action.app} can reach the database, over the network ${name}.`,
+          `No port is published. Its ${retained === null ? 'generated ' : ''}password is stored in the secret ${passwordSecretName(name)}.`,
         ),
         ...describeAccess(app.Spec, name, record),
       ],
@@ -238,7 +238,7 @@ export const add = defineAction<'database.add'>({
       confirm: `Add ${title}`,
       destructive: false,
       typedName: null,
-      note: 'Can be undone with Remove.',
+      note: 'To undo, remove the database.',
     }
   },
   run: async (action, context) => {
@@ -308,7 +308,7 @@ export const add = defineAction<'database.add'>({
       },
     }
     const cleanUpStep: Step = {
-      title: 'Clean up if it did not start',
+      title: 'Clean up if the database did not start',
       always: true,
       async *run(stepTools, signal) {
         if (isRunning) return { state: 'skipped', detail: 'The database is running' }
@@ -333,7 +333,8 @@ export const add = defineAction<'database.add'>({
           undo: { kind: 'database.remove', service: name, withData: false },
           steps: [startStep, attachStep({ app, name, record, password: getPassword }), cleanUpStep],
           closing: {
-            done: () => `${name} is running on ${node.hostname}, and ${action.app} has ${record.prefix}_URL`,
+            done: () =>
+              `${name} is running on ${node.hostname}, and ${action.app} has the variable ${record.prefix}_URL`,
             describeState: () =>
               isRunning
                 ? `${name} is running; attach or remove it on the ${action.app} page`

@@ -150,7 +150,7 @@ export function describeAccess(app: RawSpec, name: string, record: DatabaseRecor
       : consequence(
           'warn',
           `${prefix}_URL and ${prefix}_PASSWORD hold the password as plain text.`,
-          `Anyone who can inspect ${app.Name} can read it, including viewers in Swarmdeck.`,
+          `Anyone who can inspect ${app.Name} can read the password, including viewers in Swarmdeck.`,
         ),
   ]
 }
@@ -183,7 +183,7 @@ export async function planAppDetach(
     consequence: consequence(
       'warn',
       `${record.app} restarts without ${formatList([`the network ${name}`, ...removedVariables], 10)}.`,
-      'If it cannot start without them, Docker rolls it back and the database stays attached.',
+      'If the app cannot start without the database, Docker rolls the app back and the database stays attached.',
     ),
   }
 }

@@ -120,7 +120,7 @@ export const detach = defineAction<'database.detach'>({
       confirm: `Detach ${name}`,
       destructive: false,
       typedName: null,
-      note: 'Can be undone with Attach.',
+      note: 'To undo, attach the database again.',
     }
   },
   run: async (action, context) => {

@@ -89,7 +89,7 @@ export async function* withClientsStopped<T>(
       'engine.conflict',
       `${formatList([...new Set(names)])} ${problem} and could write to ${name}.`,
       {
-        hint: 'Pause the rules and deploys that start it, then try again.',
+        hint: 'Pause the rules and deploys that start the database’s clients, then try again.',
       },
     )
   }

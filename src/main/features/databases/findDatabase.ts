@@ -66,7 +66,10 @@ export function findDataNode(
   const named = [...nodes.values()].filter(({ hostname }) => hostname === node)
   const found = named.find(({ state }) => state === 'ready') ?? named[0]
   if (found !== undefined) return found
-  throw new AppError('engine.notFound', `${node}, which has ${volume}, is no longer in the swarm.`)
+  throw new AppError(
+    'engine.notFound',
+    `The node ${node}, which stores the volume ${volume}, is no longer in the swarm.`,
+  )
 }
 
 type NodeAccess = Pick<ActionTools, 'nodeHost'>
@@ -129,7 +132,7 @@ export async function findRunningContainer(
   const task = (await tasksOf(manager, [id], signal)).find(({ phase }) => phase === 'running')
   if (!task?.nodeId || !task.containerId)
     throw new AppError('engine.conflict', `${name} is not running.`, {
-      hint: 'Start it, or bring its node back, then try again.',
+      hint: 'Start the database or bring its node back online, then try again.',
     })
   return { engine: await engineOn(task.nodeId, tools, signal), container: task.containerId }
 }

@@ -38,7 +38,7 @@ export const remove = defineAction<'database.remove'>({
         consequence(
           'bad',
           `${engines[record.engine].title} stops.`,
-          others.length === 0 ? '' : `${formatList(others)} can no longer use it.`,
+          others.length === 0 ? '' : `${formatList(others)} can no longer use the database.`,
         ),
         action.withData
           ? consequence('bad', `All data is deleted: ${volumes}.`)
@@ -47,18 +47,18 @@ export const remove = defineAction<'database.remove'>({
               `The data is kept${volumes && `: ${volumes}`}.`,
               data === null
                 ? ''
-                : `The secret ${passwordSecretName(name)} is also kept. Add a database named ${name} to reuse both.`,
+                : `The secret ${passwordSecretName(name)} is also kept. Add a database named ${name} to reuse the data and the secret.`,
             ),
         consequence(
           'idle',
           'Its backups are kept.',
-          'If a rule backs it up by name, remove that rule in Automation.',
+          'If a rule backs up this database by name, remove that rule in Automation.',
         ),
       ],
       confirm: `Remove ${name}`,
       destructive: true,
       typedName: action.withData ? name : null,
-      note: action.withData ? 'Cannot be undone.' : 'Can be added again.',
+      note: action.withData ? 'Cannot be undone.' : 'To undo, add the database again.',
     }
   },
   run: async (action, context) => {

@@ -55,7 +55,7 @@ export const switchVersion = defineAction<'database.switch'>({
       confirm: `Switch to ${newVersion}`,
       destructive: true,
       typedName: null,
-      note: 'Can be undone with Switch.',
+      note: 'To undo, switch back to the previous volume.',
     }
   },
   run: async (action, context) => {

@@ -104,7 +104,7 @@ export const upgrade = defineAction<'database.raise'>({
       consequences: [
         ...(await nodeWarnings(record.engine, action.image, node, context)),
         servicesToStop.length === 0
-          ? consequence('ok', 'No running service can write to it.')
+          ? consequence('ok', 'No running service can write to the database.')
           : consequence(
               'bad',
               `${clients} ${servicesToStop.length === 1 ? 'is' : 'are'} stopped until the new version is running.`,
@@ -119,7 +119,7 @@ export const upgrade = defineAction<'database.raise'>({
         ),
         consequence(
           'idle',
-          `It needs about as much space as ${oldData.volume}.`,
+          `The new volume needs about as much space as ${oldData.volume}.`,
           freeBytes === undefined ? '' : `${node.hostname} has ${formatPreciseBytes(freeBytes)} free.`,
         ),
         consequence(
@@ -131,7 +131,7 @@ export const upgrade = defineAction<'database.raise'>({
       confirm: `Upgrade to ${newVersion}`,
       destructive: servicesToStop.length > 0,
       typedName: null,
-      note: 'Can be undone with Switch.',
+      note: 'To undo, switch back to the previous volume.',
     }
   },
   run: async (action, context) => {
@@ -284,7 +284,7 @@ export const upgrade = defineAction<'database.raise'>({
           stage === 'end'
             ? `${name} runs ${newVersion}`
             : stage === 'switch'
-              ? `The data of ${name} is unchanged in ${oldData.volume}; switch to it on the ${record.app} page`
+              ? `The data of ${name} is unchanged in ${oldData.volume}; switch to that volume on the ${record.app} page`
               : `${name} still runs ${oldVersion}, with all its data`,
       },
     })

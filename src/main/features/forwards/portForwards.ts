@@ -170,7 +170,7 @@ async function listenOnExactPort(server: net.Server, port: number): Promise<numb
       'input.invalid',
       isDenied
         ? `Port ${port} needs administrator rights on this computer. Choose 1024 or higher.`
-        : `Another program uses port ${port} on this computer. Choose another one.`,
+        : `Another program uses port ${port} on this computer. Choose another port.`,
       { field: 'localPort', cause },
     )
   }

@@ -177,7 +177,7 @@ function buildError(reason: string, step: BuildProgress['failed'], node: string)
   if (registryError !== null) return registryError
   if (/no space left on device/i.test(`${text} ${step?.output.join(' ') ?? ''}`))
     return new AppError('build.failed', 'The build failed because the build node’s disk is full.', {
-      hint: 'Free space on the Images page, or build on another node.',
+      hint: 'Free up space on the Images page, or build on another node.',
     })
   if (step === null) return new AppError('build.failed', `The build failed: ${text}.`)
   const [, number = '', instruction = step.name] = /^\[([^\]]*)\] (.*)$/s.exec(step.name) ?? []
@@ -213,7 +213,7 @@ function registryFailure(text: string, node: string): AppError | null {
   if (/x509|certificate|HTTP response to HTTPS/.test(why))
     return unreachable(
       `${subject} does not trust ${registry}: ${why.replace(/^.*(?:tls: |x509: )/s, '')}.`,
-      `Save its CA certificate as /etc/docker/certs.d/${registry}/ca.crt on ${node}.`,
+      `Save the registry’s CA certificate as /etc/docker/certs.d/${registry}/ca.crt on ${node}.`,
     )
   return unreachable(
     `${subject} cannot reach ${registry}: ${why.replace(/^.*: /s, '')}.`,

@@ -28,7 +28,7 @@ export async function previewFreeSpace(
   return {
     subject: targetLabel,
     title: `Free ${formatPreciseBytes(bytes)} on ${targetLabel}?`,
-    intro: 'No running task needs any of this. Removed images are pulled again when needed.',
+    intro: 'No running task needs these items. Removed images are pulled again when needed.',
     consequences: [
       ...plans.map(({ hostname, goes, bytes: nodeBytes }) =>
         consequence(
@@ -63,7 +63,7 @@ export async function previewFreeSpace(
 /** Errors: `engine.notFound` for an unknown node, `input.invalid` if volumes are included without confirmation. */
 export async function freeSpace(deps: CleanupDeps, action: PruneAction): Promise<AcceptedAction> {
   if (action.volumes && action.typedName !== volumesConfirmation)
-    throw new AppError('input.invalid', `Type ${volumesConfirmation} to remove unused volumes as well.`, {
+    throw new AppError('input.invalid', `Type “${volumesConfirmation}” to remove unused volumes as well.`, {
       field: 'typedName',
     })
   const nodes = resolveNodes(deps.state, action.nodes)

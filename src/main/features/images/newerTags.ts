@@ -51,8 +51,8 @@ const DAY_MS = 24 * 3_600_000
 const RETRY_AFTER_MS = 10 * 60_000
 const CONCURRENCY = 4
 /**
- * A higher version is not suggested if it was built more than this long before the current version. Some gap is
- * normal, because older versions that are still maintained keep being rebuilt.
+ * Maximum gap between build dates. A higher version is not suggested if its build predates the current
+ * version by more than this gap. Some gap is normal, because maintained older versions keep being rebuilt.
  */
 const MAX_BUILD_AGE_GAP_MS = 365 * DAY_MS
 const MAX_MAJOR_CHECKS = 3

@@ -84,7 +84,7 @@ export async function previewRemoval(
             consequence(
               'bad',
               `${formatList(localOnlyImages.map(({ name }) => name))} cannot be pulled again.`,
-              'No registry is known to have it.',
+              'No known registry has a copy.',
             ),
           ]),
       ...(stopped.length === 0

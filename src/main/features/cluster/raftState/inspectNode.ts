@@ -94,7 +94,7 @@ export function requireDockerService(machine: RaftMachine, name: string): Engine
       'engine.failed',
       `Swarmdeck cannot determine how to stop and start Docker on ${name}.`,
       {
-        hint: 'Only systemd, OpenRC and /etc/init.d/docker are supported. Run the commands shown manually.',
+        hint: 'Only systemd, OpenRC and /etc/init.d/docker are supported. Run the listed commands on the node yourself.',
       },
     )
   }

@@ -35,7 +35,10 @@ export class OfflineJob {
   #awaitingCommit = false
   #isCommitted = false
 
-  /** `machine` is the node name for messages. `shell` is called for every request, so that it can reconnect. */
+  /**
+   * @param machine the node name to use in messages
+   * @param shell called for every request, so that a lost connection can be reopened
+   */
   constructor(machine: string, shell: (signal: AbortSignal) => Promise<Shell>) {
     this.machine = machine
     this.#shell = shell

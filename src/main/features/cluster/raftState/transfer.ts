@@ -67,7 +67,7 @@ export async function* downloadArchive(
 
 const damagedError = (reason: string): AppError =>
   new AppError('backup.damaged', `The downloaded backup is damaged: ${reason}.`, {
-    hint: 'It was discarded. Run the backup again.',
+    hint: 'The file was discarded. Run the backup again.',
   })
 
 const isConnectionError = (error: unknown): error is AppError =>

@@ -102,7 +102,7 @@ export const keyRequiredError = (): AppError =>
     'This backup was made with autolock on, and requires the unlock key from that time.',
     {
       field: 'key',
-      hint: 'Enter the key that docker swarm unlock-key printed.',
+      hint: 'Enter the key from the output of “docker swarm unlock-key”.',
     },
   )
 

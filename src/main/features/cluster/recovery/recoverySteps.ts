@@ -166,7 +166,7 @@ function partitionStep({ managers, name, connected }: RecoveryContext, leaderInd
         detail:
           connected === 'outside'
             ? `That manager reports a leader, so the swarm is working. ${name} is not one of its managers.`
-            : `That manager reports a leader, so the swarm is working without ${name}. ${expired}If ${name} does not recover, force it to leave and join it again.`,
+            : `That manager reports a leader, so the swarm is working without ${name}. ${expired}If ${name} does not recover, force that node to leave the swarm and rejoin.`,
         manager: leaderIndex,
         commands: [shellLine(['ssh', host])],
       }
@@ -189,7 +189,7 @@ function lastResort(context: RecoveryContext): RecoveryStep[] {
   const loginRefusedManager = managers.find(({ state }) => state === 'loginRefused')
   const defaultCondition =
     loginRefusedManager !== undefined
-      ? `Check ${loginRefusedManager.name} first. If it is still running, this splits the swarm in two.`
+      ? `Check ${loginRefusedManager.name} first. If that manager is still running, this action splits the swarm in two.`
       : canRegainQuorum
         ? 'Do this only if you cannot recover enough managers.'
         : 'Too few managers can be recovered to restore quorum.'
@@ -197,7 +197,7 @@ function lastResort(context: RecoveryContext): RecoveryStep[] {
   // certificate had already expired when Swarmdeck first connected.
   const condition =
     expired && connectedManager.nodeId === ''
-      ? `The other managers are unknown. Do this only if none of them is the leader. Otherwise, force ${name} to leave and join it again.`
+      ? `The other managers are unknown. Do this only if none of them is the leader. Otherwise, force ${name} to leave the swarm and rejoin.`
       : defaultCondition
   if (connected === 'manager' || connected === 'locked' || expired) {
     const autolockNote =
@@ -242,7 +242,7 @@ function expiredStep(
     detail: joinSentences(
       detail,
       wrongClockHint,
-      'Otherwise, remove the node, force it to leave and join it again',
+      'Otherwise, remove the node from the node list, then force the node to leave the swarm and rejoin',
     ),
     manager: index,
     commands: [
@@ -273,7 +273,7 @@ function downNodesStep({ downNodes, address, name }: RecoveryContext): RecoveryS
         ? `Rejoin ${downNodes[0]?.hostname ?? 'the node'}`
         : `Rejoin ${downNodes.length} nodes`,
     detail:
-      'Nodes that can reach this manager reconnect automatically within two minutes, in their previous roles. If a node stays down, force it to leave, join it again and remove its old entry.',
+      'Nodes that can reach this manager reconnect automatically within two minutes, in their previous roles. If a node stays down, force that node to leave the swarm and rejoin, then remove its old entry.',
     manager: null,
     commands: downNodes.flatMap(({ id, hostname }) => [
       ...rejoinCommands(hostname, address),
