@@ -53,7 +53,7 @@ export function acceptIpcTransports(
   const receive = ({ sender, senderFrame }: IpcMainEvent, id: unknown, frame: unknown): void => {
     if (sender !== contents) return
     if (senderFrame === null || senderFrame !== contents.mainFrame || !isAppUrl(senderFrame.url)) {
-      return log('warn', 'Refused an IPC frame from a foreign sender', { url: senderFrame?.url ?? null })
+      return log('warn', 'Refused an IPC frame from an untrusted sender', { url: senderFrame?.url ?? null })
     }
     if (typeof id !== 'string' || typeof frame !== 'string') {
       return log('warn', 'Refused an IPC frame that is not text')

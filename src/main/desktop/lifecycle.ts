@@ -88,7 +88,7 @@ export class Lifecycle {
       const choice = await showMessage(window.native, {
         type: 'question',
         message: 'Quit Swarmdeck?',
-        detail: `${backgroundWork} only while it is open. This desktop has no system tray, so minimize the window to keep it running.`,
+        detail: `${backgroundWork} only while it is open. This desktop has no system tray, so minimize the window to keep Swarmdeck running.`,
         buttons: { cancel: 'Cancel', minimize: 'Minimize', quit: 'Quit' },
       })
       if (choice === 'minimize') window.native.minimize()
@@ -99,7 +99,7 @@ export class Lifecycle {
       const choice = await showMessage(window.native, {
         type: 'info',
         message: 'Swarmdeck keeps running in the tray',
-        detail: `${backgroundWork} while the window is closed. Use the tray icon to open it again or to quit.`,
+        detail: `${backgroundWork} while the window is closed. Use the tray icon to reopen the window or to quit.`,
         buttons: { ok: 'OK', quit: 'Quit Instead' },
       })
       if (this.exiting.aborted) return

@@ -86,7 +86,7 @@ function xdgItem({ env, homeDir, executable, args }: LoginItemDeps): LoginItem {
         mkdirSync(dirname(file), { recursive: true })
         writeFileSync(file, `[Desktop Entry]\nType=Application\nName=Swarmdeck\n${exec}\n`)
       } catch (cause) {
-        const hint = 'Check that you can write to its folder.'
+        const hint = 'Check that you can write to the folder that contains this file.'
         throw new AppError('desktop.failed', `Could not change ${file}.`, { hint, cause })
       }
     },

@@ -357,10 +357,14 @@ function createLogin(
       if (canceled.signal.aborted && canceled.signal.reason instanceof AppError) return canceled.signal.reason
       const keys = countRejectedKeys()
       if (hungUp && keys > 1)
-        return new AppError('ssh.authFailed', `${hop.host} closed the connection after ${keys} keys.`, {
-          hint: 'Set the key with IdentityFile in ~/.ssh/config, or choose it here.',
-          details: { hop: context.index, keys },
-        })
+        return new AppError(
+          'ssh.authFailed',
+          `${hop.host} closed the connection after Swarmdeck tried ${keys} SSH keys.`,
+          {
+            hint: 'Set the key with IdentityFile in ~/.ssh/config, or choose a key file here.',
+            details: { hop: context.index, keys },
+          },
+        )
       if (keyError?.code === 'ssh.passphraseNeeded') return keyError
       const methods = accepts.filter((method) => method !== 'none')
       const details = { hop: context.index, accepts: [...methods] }
@@ -403,7 +407,7 @@ const noCredentialsHint = 'Start an SSH agent and add a key (ssh-add), or choose
 /** Returns a hint if the server accepts interactive login but the user could not be prompted. */
 const hintFor = (hop: SshHop, wasNotPrompted: boolean): string | null =>
   hop.auth.kind === 'auto' && wasNotPrompted
-    ? 'Choose Password under “Log in with”, or add the cluster and answer the server’s prompts when it connects.'
+    ? 'Choose Password under “Log in with”, or add the cluster and answer the server’s prompts when Swarmdeck connects.'
     : null
 
 const joinWithAnd = (items: readonly string[]): string =>

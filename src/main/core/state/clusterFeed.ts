@@ -49,7 +49,7 @@ const WATCHED_FOR_MS = 30_000
 export interface FeedOptions {
   /** Whether the connection reached a swarm the last time Swarmdeck ran. */
   readonly wasManager?: boolean
-  /** How long a "not a manager" error is treated as temporary, because Docker may be restarting. */
+  /** Grace period in which a "not a manager" error counts as temporary, because Docker may be restarting. */
   readonly restartMs?: number
   /** Loads the task exits that an earlier Swarmdeck run recorded, by service id. */
   readonly exitsOf?: (swarmId: string) => FeedSnapshot['exitsOf']

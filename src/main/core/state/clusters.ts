@@ -421,7 +421,7 @@ export class Clusters {
     try {
       this.#swarms.record(id, swarmId)
     } catch (error) {
-      this.#transportDeps.log('warn', 'The swarm of a connection could not be saved', {
+      this.#transportDeps.log('warn', 'The connection’s swarm ID could not be saved', {
         error: String(error),
       })
     }

@@ -43,7 +43,7 @@ export async function retryIfStalled<T>(
 /**
  * Retries while Docker times out waiting for the managers. Fails immediately if the quorum is lost.
  * @param request must be read-only
- * @param timeoutMs after this long, Docker's error is thrown
+ * @param timeoutMs time limit for retries, after which Docker's error is thrown
  */
 export async function retryDuringElection<T>(
   request: () => Promise<T>,

@@ -56,7 +56,7 @@ async function isIngressPeer(engine: Engine, signal: AbortSignal): Promise<boole
 }
 
 export const overlaysHint =
-  'This Docker bug can occur after unlocking a swarm or forcing a new cluster. Restart Docker on the node, unlock it if needed, and check again.'
+  'This Docker bug can occur after unlocking a swarm or forcing a new cluster. Restart Docker on the node, unlock the swarm if needed, and check again.'
 
 /**
  * Replaces the error from POST /networks/create if overlay networking is broken on the node. Docker misleadingly

@@ -51,7 +51,7 @@ export const failoverTiming = {
   /** The upper limit for `stableMs`, which doubles if the manager fails again within `flapWindowMs`. */
   maxStableMs: 300_000,
   flapWindowMs: 600_000,
-  /** After failback, requests on the old connection get this long to finish. */
+  /** Timeout for requests that are still running on the old connection after failback. */
   drainTimeoutMs: 30_000,
 } as const
 

@@ -131,7 +131,7 @@ function preparePrivateFile(path: string): void {
 
 function versionOf(database: DatabaseSync): number {
   const version = database.prepare('PRAGMA user_version').get()?.['user_version']
-  if (typeof version !== 'number') throw new Error('it has no version')
+  if (typeof version !== 'number') throw new Error('the database has no schema version')
   return version
 }
 

@@ -48,7 +48,7 @@ export function imageUses(database: DatabaseSync): ImageUses {
       })
     },
     list: (swarmId) =>
-      withStoreErrors('read which images were used', () =>
+      withStoreErrors('read image usage', () =>
         database
           .prepare('SELECT service, image, seen_at FROM image_uses WHERE swarm_id = ?')
           .all(swarmId)

@@ -18,7 +18,7 @@ export interface ActivityDeps {
   readonly log: Log
 }
 
-/** How long a read waits for Docker's past events to be imported. */
+/** Maximum time that a read waits for the import of Docker's past events. */
 const CATCH_UP_TIMEOUT_MS = 5_000
 
 export class Activity {

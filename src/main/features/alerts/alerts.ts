@@ -48,7 +48,7 @@ export interface AlertsDeps {
 }
 
 const POLL_INTERVAL_MS = 5_000
-/** How long a problem must be gone before its alert resolves. Prevents flapping while tasks are replaced. */
+/** Delay between the end of a problem and the resolution of its alert. Prevents flapping while tasks are replaced. */
 const RESOLVE_DELAY_MS = 60_000
 const HOUR_MS = 3_600_000
 /** Delays the offline notification, because Wi-Fi takes a few seconds to reconnect after sleep. */

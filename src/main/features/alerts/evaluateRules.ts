@@ -166,7 +166,7 @@ const observeFailures = (
 function getRemedy({ stack, isBackup, rule, remedy }: Failure): Pick<AlertDetails, 'remedy' | 'link'> {
   if (stack !== undefined)
     return {
-      remedy: 'Review the plan and deploy it manually.',
+      remedy: 'Review the plan and deploy the stack manually.',
       link: { kind: 'stack', id: stack, name: stack },
     }
   if (isBackup === true)

@@ -25,7 +25,7 @@ export interface Failure {
   readonly concerns?: StackResources
 }
 
-/** How long a failure alert fires if the operation is not retried. */
+/** Duration of a failure alert if the operation is not retried. */
 export const FAILURE_ALERT_DURATION_MS = 24 * 3_600_000
 
 /** The audit log user for automation rules. Failures by this user raise an alert for the rule, not the operation. */

@@ -43,7 +43,7 @@ const INITIAL_BACKOFF_MS = 60_000
 const MAX_BACKOFF_MS = 15 * 60_000
 /** Slack accepts one message per second. */
 const SEND_INTERVAL_MS = 1_100
-/** An outage raises its alerts gradually, so they are sent once no new alert has fired for this long. */
+/** Quiet period before a group of alerts is sent, because an outage raises its alerts gradually. */
 const GROUP_WAIT_MS = 10_000
 /** The longest that grouping may delay the first alert of a group. */
 const MAX_GROUP_WAIT_MS = 30_000

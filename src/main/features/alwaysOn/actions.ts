@@ -44,7 +44,7 @@ export class Moves {
           : 'Credentials, stacks and webhooks are copied if the host does not already have them.'
         return {
           title: `Move ${name} to ${host}?`,
-          intro: 'Settings ▸ Always-on host lists what would move.',
+          intro: 'To see which items would move, open Settings ▸ Always-on host.',
           consequences: [{ tone: 'ok', text, detail }],
           confirm: `Move ${name}`,
           destructive: false,
@@ -55,7 +55,7 @@ export class Moves {
       start: async (action, signal) => {
         if (this.#isRunning)
           throw new AppError('engine.conflict', 'Another move to the always-on host is running.', {
-            hint: 'Wait until it has finished.',
+            hint: 'Wait until that move has finished.',
           })
         this.#isRunning = true
         return this.#accept(id, action, signal).catch((error: unknown) => {

@@ -51,7 +51,7 @@ export async function addDestination(
   const owner = owners.destination(name)
   const passphrase = secrets.get(owners.destinationPassphrase(name)) ?? undefined
   if (encrypted && passphrase === undefined)
-    throw new AppError('input.invalid', 'Its passphrase is not stored on this computer.')
+    throw new AppError('input.invalid', 'The backup destination’s passphrase is not stored on this computer.')
   const draft = { name: remoteName, place, passphrase, isNew: true }
   const overrides =
     place.kind === 'ssh'

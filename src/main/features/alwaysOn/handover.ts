@@ -175,7 +175,7 @@ export class Handovers {
     ]
     return names.length === 0
       ? `${state.host} has not confirmed the move`
-      : `${state.host} has not confirmed these rules, which were turned off here: ${formatList(names, 5)}`
+      : `${state.host} has not confirmed these rules, which were turned off on this computer: ${formatList(names, 5)}`
   }
 
   failures(connectionId: string): Failure[] {
@@ -241,7 +241,7 @@ export class Handovers {
       // Skip a locally enabled rule: either the user re-enabled it, or the process died before disabling it.
       if (moved === null || moved.rule.on || (before.byId.has(id) && !replaces)) continue
       if (rules.isRunning(id))
-        rejections.set(id, 'It is currently running. Repeat the move when it has finished.')
+        rejections.set(id, 'The rule is currently running. Repeat the move when the run has finished.')
       else if (twinId === undefined) {
         const actions = renameDestinations(moved.rule, state.destinations)
         const rule = { ...moved.rule, connectionId: remoteId, on: wasOn, actions }
@@ -280,7 +280,7 @@ export class Handovers {
     }
     if (state.followsLabels) {
       rules.followLabels(connectionId, !after.followsLabels)
-      if (!after.followsLabels) reportNotMoved('Following autoscaler labels', 'labels')
+      if (!after.followsLabels) reportNotMoved('Label-based autoscaling', 'labels')
     }
     if (hasHeartbeat) heartbeat.remove()
     else if (url !== null) reportNotMoved('The heartbeat', 'heartbeat')

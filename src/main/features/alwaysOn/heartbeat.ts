@@ -90,7 +90,9 @@ export class Heartbeats {
         const id = this.#document.read()?.id
         const result = id === undefined ? null : await this.#send(id)
         if (result === null)
-          throw new AppError('engine.notFound', 'No heartbeat is set.', { hint: 'Set its URL first.' })
+          throw new AppError('engine.notFound', 'No heartbeat is set.', {
+            hint: 'Set the heartbeat URL first.',
+          })
         if (result.last?.error)
           throw new AppError('alert.undelivered', result.last.error, {
             hint: 'Check the URL, and that this computer can reach it.',

@@ -52,7 +52,7 @@ export class HostConnection {
     const chosen = this.chosen()
     if (chosen !== null) return chosen
     throw new AppError('engine.notFound', 'No always-on host is configured.', {
-      hint: 'Choose one in Settings.',
+      hint: 'Choose a host in Settings.',
     })
   }
 

@@ -69,7 +69,7 @@ export function createAlwaysOnFeature(
         (await hostConnection.requireSameVersion(remote)).openTransport(),
       )
     throw new AppError('engine.notFound', `${name} is no longer the always-on host.`, {
-      hint: 'Choose it again in the settings on this computer.',
+      hint: 'Choose the host again in the settings on this computer.',
     })
   }
 

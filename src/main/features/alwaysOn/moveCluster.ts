@@ -129,7 +129,7 @@ export async function prepareMove(
         if (isInterruption(error)) throw error
         keepRulesLocal((rule) => destinationsUsedBy(rule, [match]).length > 0)
         problems.push(
-          `${remote.name} cannot use ${match.destination.name}, so its rules stay here: ${errorMessage(error)}`,
+          `${remote.name} cannot use ${match.destination.name}, so the rules that use this destination stay on this computer: ${errorMessage(error)}`,
         )
       })
     return problems

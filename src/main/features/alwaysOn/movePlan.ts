@@ -97,17 +97,18 @@ export async function planMove(
   const findObstacle = (): string | null => {
     if (existingConnection !== undefined) return null
     if (endpoint.kind === 'demo') return 'The demo runs inside this Swarmdeck process'
-    if (endpoint.kind !== 'ssh') return `It is reachable only from this computer (${addressOf(endpoint)})`
+    if (endpoint.kind !== 'ssh')
+      return `The cluster is reachable only from this computer (${addressOf(endpoint)})`
     if (route.some(({ proxyCommand }) => proxyCommand !== null))
-      return 'It connects through a ProxyCommand on this computer'
+      return 'The cluster’s connection uses a ProxyCommand on this computer'
     if (
       route.some(({ hop, index }) => hop.auth.kind === 'password' && (secrets.hops[index] ?? null) === null)
     )
-      return 'Its password is not stored on this computer. Connect to it first'
+      return 'The cluster’s password is not stored on this computer. Connect to the cluster first'
     if (keyAuthHops.length > 0 && connection.readOnly)
-      return `It is read-only, so the SSH key of ${remote.name} cannot be added to its servers`
+      return `The cluster is read-only, so the SSH key of ${remote.name} cannot be added to the cluster’s servers`
     return keyAuthHops.length > 0 && remote.key === null
-      ? `${remote.name} has no SSH key. Reinstall the service there`
+      ? `${remote.name} has no SSH key. Reinstall the Swarmdeck service on that host`
       : null
   }
   const plan = {

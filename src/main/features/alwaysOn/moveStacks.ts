@@ -95,7 +95,7 @@ export function findFollowProblem(stack: string, { newest, repositories }: Plann
   const url = repositories.get(stack)
   if (url === undefined) return `${stack} was not deployed from a repository. Deploy it from Git first.`
   if (isLocalRepository(url))
-    return `${url} is a folder on this computer. Push it to a Git server, deploy ${stack} from there, and move again.`
+    return `${url} is a folder on this computer. Push it to a Git server, deploy ${stack} from there, and repeat the move.`
   return stored?.revision.outcome === 'running'
     ? `${stack} is being deployed. Repeat the move when the deploy has finished.`
     : null
@@ -178,7 +178,7 @@ export async function checkRepositoryAccess(
       return `${reason} Switch to ${name}, enter the repository's credentials under New stack, then repeat the move.`
     const test = `sudo -Hu ${shellQuote(account)} git ls-remote ${shellQuote(redactUrl(url))}`
     return /^(?:https?|git):/i.test(url.trim())
-      ? `${reason} Move again once this works on ${name}:\n${test}`
-      : `${reason}\nGive the SSH key of ${name} read access to it${key === null ? '.' : `:\n${key}`}\nRun this on ${name} once to accept the server’s key, then move again:\n${test}`
+      ? `${reason} Repeat the move once this command works on ${name}:\n${test}`
+      : `${reason}\nGive the SSH key of ${name} read access to the repository${key === null ? '.' : `:\n${key}`}\nRun this on ${name} once to accept the server’s key, then repeat the move:\n${test}`
   }
 }

@@ -74,7 +74,7 @@ export class HostWatch {
       severity: 'critical',
       text: `The always-on host ${name} is unreachable`,
       because: error.message,
-      remedy: `Its rules, backups and alerts may have stopped. ${error.hint}`,
+      remedy: `The host’s rules, backups and alerts may have stopped. ${error.hint}`,
     }
   }
 

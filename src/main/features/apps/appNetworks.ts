@@ -137,7 +137,7 @@ export function describeNetworkChanges(
           consequence(
             'warn',
             `${app} leaves ${formatList(removedNetworks.map(({ name }) => name))}.`,
-            'It loses its connection to services that are only on those networks.',
+            'The app loses its connection to services that are only on those networks.',
           ),
         ]),
   ]

@@ -66,7 +66,7 @@ export const pinnedWarning = (app: string, hostname: string): Consequence =>
   consequence(
     'warn',
     `${app} runs only on ${hostname}, where its data is stored.`,
-    'To let it move between nodes, put its volumes on a network share.',
+    'To let the app move between nodes, put its volumes on a network share.',
   )
 
 /** Kinds of volumes whose data does not move with a task. */

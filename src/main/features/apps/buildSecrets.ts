@@ -65,7 +65,7 @@ export function assertSecretsSaved(missing: readonly string[], names: readonly s
     `The build secret ${unsavedNames.join(', ')} is not saved in this Swarmdeck installation.`,
     {
       field: 'buildSecrets',
-      hint: 'It was entered on another computer or for one session only. Enter it again under Build.',
+      hint: 'The secret was entered on another computer or for one session only. Enter it again under Build.',
     },
   )
 }

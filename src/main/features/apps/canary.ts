@@ -362,7 +362,7 @@ export const previewCanary = async (
       consequence('ok', 'The live version is not changed.'),
     ],
     confirm: 'Start canary',
-    note: 'Can be undone by removing it.',
+    note: 'To undo, remove the canary.',
   }
 }
 
@@ -371,7 +371,7 @@ export const previewTrafficSplit = async ({ app, percent }: ActionOf<'app.share'
   title: `Send ${percent}% of requests to the new version of ${app}?`,
   consequences: [consequence('ok', 'No task restarts.', 'Traefik applies the change within 15 seconds.')],
   confirm: `Send ${percent}%`,
-  note: 'Can be changed at any time.',
+  note: 'You can change the percentage at any time.',
 })
 
 export const previewFinishCanary = async ({ app, keep }: ActionOf<'app.settle'>): Promise<PreviewBody> =>
@@ -381,15 +381,15 @@ export const previewFinishCanary = async ({ app, keep }: ActionOf<'app.settle'>)
         title: `Replace the old version of ${app}?`,
         consequences: [
           consequence('busy', 'The new version gets all requests, then the old tasks are replaced.'),
-          consequence('ok', 'No request is dropped.', 'It takes a minute or two.'),
+          consequence('ok', 'No request is dropped.', 'The replacement takes a minute or two.'),
         ],
         confirm: 'Replace old version',
-        note: 'Can be undone by switching back.',
+        note: 'To undo, switch back to the previous version.',
       }
     : {
         ...previewDefaults,
         title: `Remove the new version of ${app}?`,
         consequences: [consequence('ok', 'The old version gets all requests, then the new tasks stop.')],
         confirm: 'Remove new version',
-        note: 'It can be started again from the list of versions.',
+        note: 'You can start this version again from the list of versions.',
       }

@@ -68,7 +68,7 @@ function findStaleBuildVariables(
   )
 }
 
-/** Throws `engine.notFound`, or `input.invalid` with the offending field. */
+/** Throws `engine.notFound` if the app does not exist, or `input.invalid` if a setting is invalid. */
 export async function planSettingsChange(
   engine: Engine,
   action: ChangeApp,
@@ -148,7 +148,7 @@ export async function previewChange(
     intro: '',
     consequences: [
       replacesTasks(spec, after)
-        ? consequence('busy', describeUpdateOrder(after), 'If they fail, Docker rolls back.')
+        ? consequence('busy', describeUpdateOrder(after), 'If the new tasks fail, Docker rolls back.')
         : consequence('ok', 'No task restarts.'),
       ...(unbuilt.length === 0
         ? []
@@ -165,11 +165,11 @@ export async function previewChange(
     confirm: 'Change settings',
     destructive: false,
     typedName: null,
-    note: 'Can be undone with Roll back.',
+    note: 'To undo, roll back the service.',
   }
 }
 
-/** Throws `engine.notFound` if the app does not exist, or `input.invalid` with the offending field. */
+/** Throws `engine.notFound` if the app does not exist, or `input.invalid` if a setting is invalid. */
 export async function changeApp(
   engine: Engine,
   action: ChangeApp,

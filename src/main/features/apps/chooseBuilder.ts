@@ -28,7 +28,7 @@ export function chooseBuilder(
   if (buildOn !== '') {
     const chosen = all.find(({ id, hostname }) => id === buildOn || hostname === buildOn)
     // Drained nodes are allowed, because a node may be reserved for builds.
-    if (chosen?.state === 'ready') return { node: chosen, reason: 'It is the selected build node.' }
+    if (chosen?.state === 'ready') return { node: chosen, reason: 'This is the selected build node.' }
     throw new AppError(
       'input.invalid',
       chosen === undefined
@@ -40,12 +40,12 @@ export function chooseBuilder(
   const ready = all.filter(({ state, availability }) => state === 'ready' && availability === 'active')
   const previousBuilder = ready.find(({ id }) => id === builtOn)
   if (previousBuilder !== undefined)
-    return { node: previousBuilder, reason: 'It has the cache of the last build.' }
+    return { node: previousBuilder, reason: 'This node has the cache of the last build.' }
   const [best] = ready
     .map((node) => ({ node, room: freeCapacityOf(node, metrics) }))
     .filter(({ room: capacity }) => capacity > 0)
     .sort((a, b) => b.room - a.room)
-  if (best !== undefined) return { node: best.node, reason: 'It has the most free CPU and memory.' }
+  if (best !== undefined) return { node: best.node, reason: 'This node has the most free CPU and memory.' }
   const fallbackNode = ready.find(({ id }) => id === connected) ?? ready[0]
   if (fallbackNode === undefined)
     throw new AppError('engine.conflict', 'No node of this swarm is ready and active.')

@@ -238,7 +238,7 @@ async function withSavedDockerfile(
       'This app is part of a workspace and is built from the repository root.',
       {
         field: 'saveDockerfile',
-        hint: 'Deploy without saving the Dockerfile. From the app’s folder, it could not access the rest of the workspace.',
+        hint: 'Deploy without saving the Dockerfile. A Dockerfile in the app’s folder cannot access the rest of the workspace.',
       },
     )
   // Plan first, so that nothing is pushed if validation fails.

@@ -23,7 +23,10 @@ export const toBuildFields = (
   keepsDockerfile: dockerfile !== undefined,
 })
 
-/** Resolves once the deploy has started. Throws `git.*`, or `engine.conflict` if it is already being deployed. */
+/**
+ * Resolves once the deploy has started. Throws `git.*` if the repository cannot be read, or `engine.conflict` if
+ * the commit is already being deployed.
+ */
 export async function deployLatestCommit(
   { name, source, type, dockerfile, port }: App,
   { git, contexts, run }: DeployLatestCommitDeps,

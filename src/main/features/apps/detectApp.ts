@@ -106,7 +106,7 @@ export async function detectApp(folder: AppFolder, overrides: AppOverrides = {})
       `This folder contains ${compose}, which defines a stack instead of a single app.`,
       {
         field: 'type',
-        hint: 'Open it as a stack, or enter the folder of one app in the repository.',
+        hint: 'Open the file as a stack, or enter the folder of one app in the repository.',
         details: { compose },
       },
     )

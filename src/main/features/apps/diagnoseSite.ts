@@ -77,7 +77,7 @@ export function diagnoseSite(
     return result(
       'bad',
       'No DNS record',
-      `Create one that points to ${target?.hostname ?? 'the swarm'}.${privateAddressHint}`,
+      `Create a DNS record that points to ${target?.hostname ?? 'the swarm'}.${privateAddressHint}`,
       {
         record,
       },
@@ -153,7 +153,7 @@ export function diagnoseSite(
     return result(
       'bad',
       'Traefik is too old',
-      `Docker Engine 29 rejects this version, so Traefik cannot discover services. Update ${proxy.name} to 3.6.1 or newer.`,
+      `Docker Engine 29 rejects this Traefik version, so Traefik cannot discover services. Update ${proxy.name} to 3.6.1 or newer.`,
       extra,
     )
   if (isPlain404 && proxy !== null && diagnostics.traefikError !== null)
@@ -179,10 +179,15 @@ export function diagnoseSite(
       ? result(
           'warn',
           'Staging certificate',
-          'Browsers do not trust it. Turn off staging in Traefik’s settings.',
+          'Browsers do not trust staging certificates. Turn off staging in Traefik’s settings.',
           extra,
         )
-      : result('warn', 'Certificate not trusted', `It was issued by ${certificate.issuer}.`, extra)
+      : result(
+          'warn',
+          'Certificate not trusted',
+          `The certificate was issued by ${certificate.issuer}.`,
+          extra,
+        )
   }
   return result('ok', code === 401 ? 'Asks for a password' : `Responds with ${code}`, '', extra)
 }
@@ -209,21 +214,24 @@ function explainNoResponse(
   const text = `${app} is not responding on port ${port}`
   if (listeners === null)
     return [text, `${symptom}. Check that the app listens on that port on all addresses (0.0.0.0).`]
-  if (listeners.length === 0) return [text, 'It is not listening on any port. Check its logs.']
+  if (listeners.length === 0) return [text, 'The app is not listening on any port. Check its logs.']
   const listener = listeners.find((each) => each.port === port)
   if (listener?.isLocal === true)
     return [
       text,
-      'It listens only on 127.0.0.1, which is unreachable from outside the container. Have it listen on 0.0.0.0.',
+      'The app listens only on 127.0.0.1, which is unreachable from outside the container. Configure the app to listen on 0.0.0.0.',
     ]
   if (listener?.address !== undefined)
     return [
       text,
-      `It listens only on ${listener.address}, its address on one network. Have it listen on 0.0.0.0.`,
+      `The app listens only on ${listener.address}, so it is reachable on only one network. Configure the app to listen on 0.0.0.0.`,
     ]
-  if (listener !== undefined) return [text, `It listens on that port, but ${symptom}. Check its logs.`]
+  if (listener !== undefined) return [text, `The app listens on that port, but ${symptom}. Check its logs.`]
   const others = formatList(listeners.map((each) => String(each.port)))
-  return [text, `It listens on port ${others}. Change the app’s port, or have it listen on $PORT.`]
+  return [
+    text,
+    `The app listens on port ${others}. Change the app’s port setting, or configure the app to listen on $PORT.`,
+  ]
 }
 
 const isPrivate = (address: string): boolean =>

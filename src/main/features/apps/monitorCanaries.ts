@@ -12,7 +12,7 @@ import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 import type { WatchedApp } from './watchCommits.ts'
 
 const POLL_INTERVAL_MS = 15_000
-/** The old version keeps running this long, so that traffic can be switched back instantly. */
+/** Delay before promotion. Until then, the old version keeps running so traffic can be switched back instantly. */
 const PROMOTE_AFTER_MS = 30 * 60_000
 /** Actions can take minutes, so the same action is not started again within this time. */
 const RETRY_DELAY_MS = 15 * 60_000
@@ -80,7 +80,8 @@ export function monitorCanaries(
       if (!(error instanceof AppError && error.code === 'data.atRisk')) throw error
       // Promotion needs a user's confirmation. Set the canary's traffic to 0%, which stops the retries and shows
       // the reason on the app's page.
-      const why = 'Replacing the old version can leave its data behind and needs your confirmation.'
+      const why =
+        'Replacing the old version needs your confirmation, because the app’s data could be left behind.'
       await run(connectionId, { kind: 'app.share', app: app.name, percent: 0, grows: false, why })
     }
   }
@@ -115,11 +116,11 @@ function getRollbackReason(
   canary: WatchedApp['next'],
   errors: number | null,
 ): string | null {
-  if (canary?.health === 'crashLooping') return 'Its tasks keep crashing.'
+  if (canary?.health === 'crashLooping') return 'The new version’s tasks keep crashing.'
   if (canary?.tasks.some((task) => isRestart(task, Date.parse(since))) === true)
-    return 'One of its tasks exited.'
+    return 'A task of the new version exited.'
   return errors !== null && errors > TOLERATED_ERRORS_PER_MINUTE && errors > 2 * (errorsBefore ?? 0)
-    ? `It logged ${errors} error lines in one minute, up from ${errorsBefore ?? 0}.`
+    ? `The new version logged ${errors} error lines in one minute, up from ${errorsBefore ?? 0}.`
     : null
 }
 

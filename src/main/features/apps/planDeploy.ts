@@ -78,7 +78,7 @@ function assertPortAvailable(
       `${app} already exists, so a deploy cannot change its published ports.`,
       {
         field,
-        hint: 'Change them in the service’s settings.',
+        hint: 'Change the ports in the service’s settings.',
       },
     )
   const [portConflict] = checkPortConflicts(

@@ -65,7 +65,7 @@ export function jobSpec({
 
 /**
  * Streams the command's output to `log` and always removes the job afterward.
- * Throws `timeout`, or `engine.failed` if the command fails or cannot start.
+ * Throws `timeout` if the time limit is exceeded, or `engine.failed` if the command fails or cannot start.
  */
 export async function runPreDeployJob(
   engine: (signal: AbortSignal) => Promise<Engine>,

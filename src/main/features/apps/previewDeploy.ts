@@ -58,7 +58,7 @@ export async function previewDeploy(
             consequence(
               'busy',
               `The Dockerfile is committed to ${action.source.ref || 'the default branch'}.`,
-              'That commit is built. It stays in the repository when the app is removed.',
+              'The image is built from the new commit. The Dockerfile stays in the repository when the app is removed.',
             ),
           ]
         : []),
@@ -67,7 +67,7 @@ export async function previewDeploy(
             consequence(
               'busy',
               `Traefik starts on ${action.proxy.node} and takes ports 80 and 443.`,
-              'Traefik gets access to the Docker socket, so anyone who compromises it controls the swarm.',
+              'Traefik gets access to the Docker socket, so anyone who compromises Traefik controls the swarm.',
             ),
           ]
         : []),
@@ -93,7 +93,7 @@ export async function previewDeploy(
             consequence(
               'warn',
               `The Dockerfile reads ${pluralize(missing.length, 'secret')} that ${missing.length === 1 ? 'is' : 'are'} not set: ${formatList(missing)}.`,
-              'Enter them as build secrets. Otherwise their files will be empty.',
+              'Enter the missing values as build secrets. Otherwise, the secret files will be empty during the build.',
             ),
           ]),
       registry === ''
@@ -133,19 +133,19 @@ export async function previewDeploy(
             consequence(
               'busy',
               `“${command}” runs once before the new version starts.`,
-              'If it fails, the previous version keeps running.',
+              'If the command fails, the previous version keeps running.',
             ),
           ]),
       existing !== undefined
         ? consequence(
             'busy',
             describeUpdateOrder((await readService(engine, existing.id, signal)).Spec),
-            'If they fail, Docker rolls back.',
+            'If the new tasks fail, Docker rolls back.',
           )
         : consequence(
             'busy',
             `${app} starts ${pluralize(action.replicas ?? 1, 'task')}.`,
-            `${action.memoryLimit ? `${formatPreciseBytes(action.memoryLimit)} each. ` : ''}Requests go to port ${port}.`,
+            `${action.memoryLimit ? `${formatPreciseBytes(action.memoryLimit)} memory limit per task. ` : ''}Requests go to port ${port}.`,
           ),
       ...(data === null || (action.volumes?.length && (action.replicas ?? 1) < 2)
         ? []
@@ -172,13 +172,13 @@ export async function previewDeploy(
             'ok',
             `Traefik routes ${formatList(domains)} to it.`,
             resources.proxy?.certificates
-              ? 'It gets a certificate once the domain points to this swarm.'
+              ? 'The app gets a certificate once the domain points to this swarm.'
               : '',
           )
         : consequence(
             'idle',
             exists && !hasAddress
-              ? 'Its address does not change.'
+              ? 'The app’s address does not change.'
               : `The app is reachable on every node at ${action.publishedPort === undefined ? 'a published port' : `port ${action.publishedPort}`}.`,
           ),
       ...(exists
@@ -201,7 +201,7 @@ export async function previewDeploy(
     destructive: false,
     typedName: null,
     ...(exists ? {} : { commands: toEquivalentCommands(plan) }),
-    note: exists ? 'Can be undone by switching back.' : 'Can be undone with Remove.',
+    note: exists ? 'To undo, switch back to the previous version.' : 'To undo, remove the app.',
   }
 }
 

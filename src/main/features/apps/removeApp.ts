@@ -68,7 +68,7 @@ export async function previewRemoval(
       : 'The app, its settings and its versions are permanently removed.',
     consequences: [
       consequence('bad', `${pluralize(tasks, 'task')} ${tasks === 1 ? 'stops' : 'stop'}.`),
-      consequence('bad', 'The images of its versions are removed from the nodes.'),
+      consequence('bad', 'The images of all versions are removed from the nodes.'),
       ...(previews.length === 0
         ? []
         : [
@@ -79,7 +79,7 @@ export async function previewRemoval(
           ]),
       ...(createDismissStep(services[0], state) === null
         ? []
-        : [consequence('idle', 'The next commit on its branch recreates it.')]),
+        : [consequence('idle', 'The next commit on the branch recreates the preview.')]),
       ...volumes.map(({ name, node }) =>
         consequence(
           'bad',
@@ -97,13 +97,13 @@ export async function previewRemoval(
       ...databasesOf(app, state.services.values()).map(({ service: { name } }) =>
         consequence(
           'hold',
-          `Its database ${name} keeps running, with all data.`,
-          'Attach it to another app, or remove it on the Database tab of its service.',
+          `The database ${name} keeps running, with all data.`,
+          'Attach the database to another app, or remove it on the database service’s Database tab.',
         ),
       ),
       consequence(
         'ok',
-        `Its repository, secrets and networks are kept${record?.registry ? `, as are its images in ${record.registry}` : ''}.`,
+        `The app’s repository, secrets and networks are kept${record?.registry ? `, as are its images in ${record.registry}` : ''}.`,
       ),
     ],
     confirm: isPreview ? 'Remove preview' : `Remove ${app}`,

@@ -19,7 +19,7 @@ import { isUnstable, type TaskPollScheduler } from './taskPollScheduler.ts'
 const SERVICES_INTERVAL_MS = 1_500
 const NODES_INTERVAL_MS = 4_000
 const NETWORKS_AND_INFO_INTERVAL_MS = 30_000
-/** A poll result is reused for this many times as long as the poll took, so slow swarms are polled less often. */
+/** A poll result is reused for the poll's duration times this factor, so slow swarms are polled less often. */
 const MAX_AGE_FACTOR = 10
 
 /** The object types that the next poll must read, even if their poll interval has not elapsed. */

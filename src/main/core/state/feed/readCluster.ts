@@ -38,7 +38,7 @@ export interface SyncDeps {
 
 /** A preview is published if the tasks take longer than this. */
 const PREVIEW_DELAY_MS = 500
-/** Up to this many nodes, tasks are requested early to save a round trip. Larger swarms load services first. */
+/** In swarms up to this size, tasks are requested early to save a round trip. Larger swarms load services first. */
 const EAGER_TASKS_MAX_NODES = 50
 /** With this many tasks, loading is assumed to be slow. */
 const LARGE_SWARM_TASKS = 20_000

@@ -136,7 +136,7 @@ function isNodeWanted(tasks: readonly Task[], { nodes }: EvaluationContext): boo
   return takesTasks && (newest?.phase === 'failed' || newest?.phase === 'complete')
 }
 
-/** How long a replica may take to start or restart before it counts as missing. */
+/** Grace period before a starting or restarting replica counts as missing. */
 const START_GRACE_MS = 30_000
 /** "No suitable node" may be temporary while other tasks are moving. */
 const PLACEMENT_GRACE_MS = 5_000

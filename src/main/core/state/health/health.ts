@@ -110,7 +110,7 @@ function checkQuorum({ managers, reachable, needed }: ClusterHealth['quorum'], l
       kind: 'quorumTight',
       text: 'one more manager failure would break the quorum',
       because: count,
-      remedy: 'Bring the missing managers back, or promote a worker and demote the missing one.',
+      remedy: 'Bring the missing managers back, or promote a worker and demote the missing manager.',
     }),
   ]
 }
@@ -156,7 +156,7 @@ function checkBackups({ backups, services }: ClusterState): Finding[] {
       kind: 'notBackedUp',
       text: `the data of ${subject} has no backup`,
       remedy:
-        'Back it up under Storage ▸ Backups. To exclude it, give the service the label swarmdeck.backup=false.',
+        'Back up the data under Storage ▸ Backups. To exclude the service from this check, add the label “swarmdeck.backup=false”.',
     }),
   ]
 }
@@ -308,7 +308,7 @@ function checkNode(node: SwarmNode, isReplaced: boolean, probe: ResourcePressure
           : `${name} left the swarm; its old entry can be removed`,
         remedy: isReplaced
           ? `Nothing runs on the old entry.${counts}`
-          : `To bring it back, add the server to the swarm again.${counts}`,
+          : `To bring the node back, add the server to the swarm again.${counts}`,
         action: {
           label: isReplaced ? 'Remove old entry' : `Remove ${name}`,
           action: { kind: 'node.remove', node: node.id, force: false },
@@ -380,7 +380,7 @@ function checkDataLocation(
       kind: 'dataLeft',
       text: `${name} started on another node with ${what}`,
       because: `its data is on ${on.join(', ')}`,
-      remedy: `Move it back to ${on.join(', ')}, or restore ${volumes} from a backup. Data written in the meantime stays on the new node.`,
+      remedy: `Move the service back to ${on.join(', ')}, or restore ${volumes} from a backup. Data written in the meantime stays on the new node.`,
       link: { kind: 'service', id, name },
     }),
   ]

@@ -118,9 +118,9 @@ const OWNER_CHANGE_REFUSED = /\bl?ch(?:own|mod)\b.*(?:operation not permitted|pe
 export function mountRemedy(error: string): string | null {
   const outcome = parseMountFailure(error)?.outcome
   if (outcome === 'not-writable')
-    return 'Mount the volume with nocopy (volume: { nocopy: true } in a stack file), or export the share with no_root_squash.'
+    return 'Mount the volume with nocopy (“volume: { nocopy: true }” in a stack file), or export the share with no_root_squash.'
   if (outcome === 'no-such-export')
-    return 'Check the path. If only a folder is missing, test the share under Storage ▸ New volume, which offers to create it.'
+    return 'Check the path. If only a folder is missing, test the share under Storage ▸ New volume, which offers to create the folder.'
   return null
 }
 

@@ -93,12 +93,12 @@ const descriptions: Record<
   clockApart: (name, { amount }) => ({
     text: `the clock of ${name} is ${Math.abs(amount)} s ${amount > 0 ? 'ahead' : 'behind'}`,
     because: 'most other nodes agree on the time',
-    remedy: `Start a time service on ${name}, such as chrony or systemd-timesyncd. Certificates and the order of logs depend on it.`,
+    remedy: `Start a time service on ${name}, such as chrony or systemd-timesyncd. Certificates and the order of logs depend on an accurate clock.`,
   }),
   certificateEnds: (name, { amount }) => ({
     text: `the certificate of ${name} ${describeExpiry(amount)}`,
     because: 'the node has not renewed it on time',
-    remedy: `Check that ${name} can reach the managers on TCP port 2377. Without a valid certificate it drops out of the swarm.`,
+    remedy: `Check that ${name} can reach the managers on TCP port 2377. Without a valid certificate, the node drops out of the swarm.`,
   }),
   outOfMemory: (name, { amount }) => ({
     text: `${name} ran out of memory`,

@@ -45,8 +45,8 @@ function parseObstacle(part: string, service: Pick<Service, 'constraints' | 'por
   if (part.includes('insufficient resources')) {
     return obstacle(
       'No node has enough free resources for its reservations',
-      'lacks the resources it reserves',
-      'lack the resources it reserves',
+      'lacks the resources that the service reserves',
+      'lack the resources that the service reserves',
     )
   }
   if (part.includes('port already in use')) {
@@ -61,7 +61,7 @@ function parseObstacle(part: string, service: Pick<Service, 'constraints' | 'por
     )
   }
   if (part.includes('missing plugin')) {
-    return obstacle('No node has the plugin it needs', 'lacks a plugin it needs', 'lack a plugin it needs')
+    return obstacle('No node has the required plugin', 'lacks a required plugin', 'lack a required plugin')
   }
   if (part.includes('unsupported platform')) {
     return obstacle(

@@ -17,7 +17,7 @@ export function listNames(names: readonly string[]): string {
 }
 
 export const hungShareRemedy = (server: string): string =>
-  `Check the file server ${server}, its exports, and the firewall between it and the nodes. Tasks on a hard mount continue when it responds again.`
+  `Check the file server ${server}, its exports, and the firewall between the server and the nodes. Tasks on a hard mount continue when the server responds again.`
 
 export function shareFindings({
   shares = [],

@@ -20,7 +20,7 @@ const EARLY_EXIT_MS = 15_000
 export function describeTaskFailure(task: Task, { node, ports }: FailureContext): string {
   const error = task.error ?? ''
   const on = node === null ? '' : ` on ${node}`
-  if (/unhealthy container/i.test(error)) return 'Its health check fails, so Docker stops it'
+  if (/unhealthy container/i.test(error)) return 'Its health check fails, so Docker stops the container'
   if (isPullFailure(error)) return `The image cannot be pulled: ${withoutDigest(task.image)}`
 
   const path = /bind source path does not exist: (\S+)/.exec(error)?.[1]
@@ -113,8 +113,8 @@ function describeExit(task: Task, error: string, on: string): string {
   if (exit !== null && exit !== 'exit 0' && task.state === 'failed') {
     return `Exits with code ${exit.slice('exit '.length)}${isEarly ? ' right after start' : ''}`
   }
-  if (error !== '') return `It cannot run${on}: ${error}`
-  return task.state === 'rejected' ? `The task is rejected${on}` : `It fails${on}`
+  if (error !== '') return `The task cannot run${on}: ${error}`
+  return task.state === 'rejected' ? `The task is rejected${on}` : `The task fails${on}`
 }
 
 /** What to do about a failure, in one or two sentences. */
@@ -133,7 +133,7 @@ export function remedyFor(task: Pick<Task, 'error' | 'phase' | 'exitCode'>): str
     return 'Publish a different port, or stop the process that uses this port.'
   }
   if (/bind source path does not exist/i.test(error)) {
-    return 'Create the folder on every node that may run it, or use a volume.'
+    return 'Create the folder on every node that may run the service, or use a volume.'
   }
   if (/logging driver/i.test(error)) return 'Check the address and options of the log driver.'
   if (/non-zero exit \(132\)/.test(error)) {
@@ -142,7 +142,7 @@ export function remedyFor(task: Pick<Task, 'error' | 'phase' | 'exitCode'>): str
   if (/non-zero exit \(137\)/.test(error)) {
     return 'The task may have exceeded its memory limit or the memory of its node. Check its last log lines.'
   }
-  if (/non-zero exit|^$/.test(error)) return 'Check its last log lines to see why it exited.'
+  if (/non-zero exit|^$/.test(error)) return 'Check the task’s last log lines to see why it exited.'
   return mountRemedy(error) ?? 'Correct this setting and update the service.'
 }
 

@@ -62,7 +62,7 @@ export function checkManager(rawInfo: unknown): void {
       if (isNoQuorumMessage(message) || /deadline exceeded/i.test(message)) throw createNoQuorumError(message)
       if (expired !== null) {
         throw new AppError('engine.failed', `${name} cannot participate in its swarm. ${expired}.`, {
-          hint: 'If the clock is wrong, correct it and restart Docker. Otherwise, force the node to leave the swarm and join it again. If the swarm has no leader, force a new cluster on one of the managers.',
+          hint: 'If the clock is wrong, correct it and restart Docker. Otherwise, force the node to leave the swarm and rejoin. If the swarm has no leader, force a new cluster on one of the managers.',
         })
       }
       throw new AppError(

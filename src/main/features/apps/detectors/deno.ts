@@ -25,7 +25,7 @@ function fullVersion(version: string): string {
   if (version.includes('.')) return `${version}.0`
   throw new AppError('input.invalid', `Deno has no image for version ${version}.`, {
     field: 'version',
-    hint: `Enter all three numbers, as in ${LATEST_VERSION}.`,
+    hint: `Enter a full version number, such as ${LATEST_VERSION}.`,
   })
 }
 

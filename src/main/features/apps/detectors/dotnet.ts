@@ -61,7 +61,7 @@ export const dotnet: Detect = async (folder, overrides) => {
       `${project.path} is written for .NET Framework, which runs on Windows only.`,
       {
         field: 'type',
-        hint: 'Migrate it to .NET 8 or later, or enter the folder of another app.',
+        hint: 'Migrate the project to .NET 8 or later, or enter the folder of another app.',
       },
     )
   const version = overrides.version ?? releases.toSorted((a, b) => Number(b) - Number(a))[0] ?? LATEST_VERSION

@@ -21,7 +21,7 @@ import { readParentApp } from './createPreview.ts'
 
 type ChangePreviews = ActionOf<'app.previews'>
 
-/** Throws `engine.notFound`, or `input.invalid` if a secret or network does not exist. */
+/** Throws `engine.notFound` for an unknown app, or `input.invalid` for an unknown secret or network. */
 async function validateSettings(
   engine: Engine,
   action: ChangePreviews,

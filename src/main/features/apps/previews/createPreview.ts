@@ -35,7 +35,7 @@ import {
 
 type CreatePreviewAction = ActionOf<'app.preview'>
 
-/** Throws `engine.notFound`, or `input.invalid` if the app is itself a preview. */
+/** Throws `engine.notFound` if the app does not exist, or `input.invalid` if the app is itself a preview. */
 export async function readParentApp(engine: Engine, app: string, signal: AbortSignal) {
   const { Spec: spec } = await readService(engine, app, signal)
   const labels = labelsOf(spec)
@@ -183,10 +183,10 @@ export async function previewCreatePreview(
           ? `${name} is rebuilt with the current preview settings.`
           : `${name} starts 1 task, ${domain === '' ? 'on a free port of every node' : `at ${domain}`}.`,
         exists
-          ? 'Its volumes keep their data. Changes to its own settings are replaced.'
+          ? 'The preview’s volumes keep their data. Settings changed directly on the preview are overwritten.'
           : domain === ''
             ? ''
-            : `The domain must point to Traefik, for example with a DNS record for *.${address.domains[0]}.${address.user === '' ? '' : ` It asks for the password of ${address.user}.`}`,
+            : `The domain must point to Traefik, for example with a DNS record for *.${address.domains[0]}.${address.user === '' ? '' : ` The preview asks for the password of ${address.user}.`}`,
       ),
       ...describeSharedResources(
         action.app,
@@ -195,18 +195,21 @@ export async function previewCreatePreview(
       ),
       consequence(
         'ok',
-        `${mark.isFork ? 'It' : 'It deploys new commits and'} is removed when ${removalTrigger}.`,
-        'Its images and volumes are removed with it.',
+        `${mark.isFork ? 'The preview' : 'The preview deploys new commits and'} is removed when ${removalTrigger}.`,
+        'The preview’s images and volumes are also removed.',
       ),
     ],
     confirm: exists ? 'Rebuild preview' : 'Create preview',
     destructive: false,
     typedName: null,
-    note: exists ? 'Can be undone by switching back.' : 'Can be undone with Remove.',
+    note: exists ? 'To undo, switch back to the previous version.' : 'To undo, remove the preview.',
   }
 }
 
-/** Throws `input.invalid`, `engine.conflict` if the requested commit is not the latest, or a `deployApp` error. */
+/**
+ * Throws `input.invalid` for an invalid app, branch or pull request, and `engine.conflict` if the requested commit
+ * is not the latest. Also throws any error from `deployApp`.
+ */
 export async function createPreview(
   engine: Engine,
   action: CreatePreviewAction,

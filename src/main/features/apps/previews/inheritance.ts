@@ -189,7 +189,7 @@ export function describeSharedResources(
           consequence(
             'ok',
             `Shares no variable, secret or network with ${app}.`,
-            'If they have domains, both are on Traefik’s network.',
+            'If the app and the preview have domains, both are on Traefik’s network.',
           ),
         ]
       : shared),
@@ -207,7 +207,7 @@ export function describeSharedResources(
         ...describeNames('network', lacks.networks),
         ...describeNames('command', lacks.before === '' ? [] : [`“${lacks.before}”`]),
       ],
-      'Previews get only what you choose in their settings.',
+      'Previews inherit only the items that you select in the preview settings.',
     ),
     ...(preview.before === ''
       ? []

@@ -127,7 +127,8 @@ async function requestApi<T>(
   const readError = (reason: string, hint: string): AppError =>
     new AppError('git.failed', `Pull requests of ${redactUrl(url)} could not be read: ${reason}.`, { hint })
   const apis = getCandidateApis(url, git)
-  if (apis.length === 0) throw readError('it is not hosted on a Git server', 'Preview its branches instead.')
+  if (apis.length === 0)
+    throw readError('the repository is not hosted on a Git server', 'Preview its branches instead.')
   const statuses: number[] = []
   for (const api of apis) {
     const [address, schema] = buildRequest(api)

@@ -23,12 +23,12 @@ function assertCanSetUp({ node: hostname }: ActionOf<'app.registry'>, state: Clu
   if (node.state !== 'ready' || node.availability !== 'active')
     throw new AppError('input.invalid', `${hostname} is not accepting tasks.`, {
       field: 'node',
-      hint: 'Choose another node, or activate it.',
+      hint: 'Choose another node, or activate this node.',
     })
   const portOwner = services.find(({ ports }) => ports.some(({ published }) => published === REGISTRY_PORT))
   if (portOwner !== undefined)
     throw new AppError('engine.conflict', `Service ${portOwner.name} uses port ${REGISTRY_PORT}.`, {
-      hint: 'The registry needs that port on every node. Free it first.',
+      hint: 'The registry needs that port on every node. Free the port first.',
     })
 }
 
@@ -45,7 +45,7 @@ export const setUpRegistry = defineAction<'app.registry', AppTools>({
       consequences: [
         consequence(
           'busy',
-          `The registry starts on ${action.node}, and a small relay on every node.`,
+          `The registry starts on ${action.node}, and a small relay starts on every node.`,
           `Nodes pull ${storeImage} and ${relayImage} from Docker Hub. Their Docker settings are not changed.`,
         ),
         consequence(
@@ -57,7 +57,7 @@ export const setUpRegistry = defineAction<'app.registry', AppTools>({
         ),
         consequence(
           'ok',
-          `Each node accesses it at ${swarmRegistry} with a password.`,
+          `Each node accesses the registry at ${swarmRegistry} with a password.`,
           'The password is generated and stored as a secret.',
         ),
         consequence(
@@ -70,7 +70,7 @@ export const setUpRegistry = defineAction<'app.registry', AppTools>({
       confirm: 'Set up registry',
       destructive: false,
       typedName: null,
-      note: 'Can be undone with Remove.',
+      note: 'To undo, remove the registry’s stack.',
     }
   },
   async run(action, { engine, tools, signal }) {
