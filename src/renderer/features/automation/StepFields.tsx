@@ -216,7 +216,7 @@ function InlineSettings({ step, cluster, errors, onChange }: StepFieldsProps) {
   if (action.kind === 'node.drain')
     return (
       <Checkbox
-        label="Start a second task first for services that run only there"
+        label="Start a second task first for services that run only on the drained node"
         checked={action.scaleUpFirst}
         onChange={(event) => set({ scaleUpFirst: event.currentTarget.checked })}
       />

@@ -64,7 +64,7 @@ export function SuggestedRules() {
         newest: 'patch',
       }))
     if (first === undefined) {
-      notifications.show({ message: 'No service has a version in its image tag, as in 1.2.3.' })
+      notifications.show({ message: 'No service uses a version number, such as 1.2.3, as its image tag.' })
       return
     }
     openDialog('Update images', ({ close, setTitle }) => (

@@ -53,7 +53,7 @@ export function TriggerFields({ trigger, scaleTarget = null, isSubmitted = false
   const now = useNow()
   if (values.kind === 'alert') return <AlertSelect trigger={trigger} isSubmitted={isSubmitted} />
   if (values.kind === 'load') return <LoadFields trigger={trigger} scaleTarget={scaleTarget} />
-  if (values.kind === 'commit') return <p>Runs when new commits change files of the stack.</p>
+  if (values.kind === 'commit') return <p>Runs when new commits change the stack’s files.</p>
   if (values.kind === 'now') return null
   return (
     <div className={classes.when}>
@@ -80,7 +80,7 @@ export function TriggerFields({ trigger, scaleTarget = null, isSubmitted = false
         </ol>
       )}
       <Checkbox
-        label="Catch up once if Swarmdeck was not running at that time"
+        label="Catch up once if Swarmdeck was not running at the scheduled time"
         checked={values.catchUp}
         onChange={(event) => change({ catchUp: event.currentTarget.checked })}
       />

@@ -51,7 +51,11 @@ export function ruleChoices(cluster: ClusterSnapshot): RuleChoice[] {
     options: toOptions(services.filter(predicate).map(({ name }) => name)),
     whenEmpty: `This cluster has no suitable ${label.toLowerCase()}.`,
   })
-  const nodes = { label: 'Node', options: nodeOptions(cluster), whenEmpty: 'The nodes are not known yet.' }
+  const nodes = {
+    label: 'Node',
+    options: nodeOptions(cluster),
+    whenEmpty: 'The node list has not loaded yet.',
+  }
   const restart = (service: string): Action => ({ kind: 'service.restart', service })
   const scale = (service: string): Action => {
     const mode = find(service)?.mode

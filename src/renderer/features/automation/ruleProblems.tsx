@@ -17,7 +17,7 @@ const TAKE_OVER_HINT = 'Check what the rule does. If you turn it on, you become 
 const REMEDIES: Partial<Record<RuleProblem['code'], string>> = {
   clusterUnreachable: 'The rule continues when the cluster is reachable again.',
   previousRun: 'The rule runs when the previous run has finished.',
-  jobStalled: 'Check the tasks of the job and the nodes that it may run on.',
+  jobStalled: 'Check the job’s tasks and the nodes that are eligible to run them.',
   serviceMissing: 'Edit the rule and choose another service, or remove the rule.',
   serviceUnsettled: 'The rule continues when the tasks of the service are running.',
   alertRuleMissing: 'Edit the rule and choose another alert.',

@@ -34,7 +34,7 @@ function AcceptSize({ connectionId, data: { dataId, copies }, onAccepted, onClos
     .filter((copy) => copy.protected === true && copy.origin !== 'legacy')
     .map(({ createdAt, bytes, destination }): Consequence => ({
       tone: 'warn',
-      text: `The full backup of ${formatExact(createdAt)} (${formatBytes(bytes)}) is no longer protected.`,
+      text: `The full backup from ${formatExact(createdAt)} (${formatBytes(bytes)}) is no longer protected.`,
       detail: `The next backup may delete it from ${destination}.`,
     }))
   return (
@@ -44,7 +44,7 @@ function AcceptSize({ connectionId, data: { dataId, copies }, onAccepted, onClos
         ...retentionWarnings,
         {
           tone: 'ok',
-          text: 'The alert is resolved, and later backups are compared with the newest one.',
+          text: 'The alert is resolved, and later backups are compared with the current newest backup.',
           detail: '',
         },
       ]}

@@ -49,8 +49,8 @@ type ServiceMode = BackupAction['meanwhile']
 
 const SERVICE_MODE_OPTIONS: readonly { readonly value: ServiceMode; readonly label: string }[] = [
   { value: 'run', label: 'Keep services running' },
-  { value: 'pause', label: 'Pause the containers that write' },
-  { value: 'stop', label: 'Stop the services that write' },
+  { value: 'pause', label: 'Pause containers that write to the volumes' },
+  { value: 'stop', label: 'Stop services that write to the volumes' },
 ]
 
 export function describeSelection(selection: BackupSelection): string {
@@ -198,7 +198,7 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
         <p className={classes.intro}>
           No named volume or database was found for {describeSelection(selection)}.
           {unreadableNodes.length > 0 &&
-            ` The volumes of ${unreadableNodes.join(', ')} could not be read, so its data may be there.`}
+            ` The volumes of ${unreadableNodes.join(', ')} could not be read, so data stored there is not listed.`}
           {unsupported.length > 0 &&
             ` These mounts are not supported, so their data is not backed up: ${unsupported.join(', ')}.`}
         </p>
@@ -264,7 +264,7 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
       {hasRetention && (
         <div className={classes.pair}>
           <NumberInput
-            label={isRule ? 'Backups of this rule to keep' : 'Manual backups to keep'}
+            label={isRule ? 'Backups to keep for this rule' : 'Manual backups to keep'}
             {...form.field('copies')}
             min={1}
             max={1000}
@@ -272,7 +272,7 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
             error={isIntegerInRange(copies, 1, 1000) ? undefined : 'Enter 1 to 1000.'}
           />
           <NumberInput
-            label="Keep all newer than (days)"
+            label="Keep backups newer than (days)"
             {...form.field('days')}
             min={0}
             max={3650}
@@ -355,7 +355,7 @@ function RuleForm({
       ? data
       : ({
           tone: 'warn',
-          text: 'The backups that the next run deletes cannot be listed.',
+          text: 'Could not determine which backups the next run would delete.',
           detail: errorData(error).message,
         } as const)
   return (

@@ -247,7 +247,7 @@ function Summary({ reading, onChoose }: { readonly reading: BackupOverview; read
       {failingDestinations.map(({ name, problem }) => (
         <span key={name}>
           {name}: {problem?.message}{' '}
-          {isAvailable(problem) ? problem?.hint : 'Showing its last known backups.'}
+          {isAvailable(problem) ? problem?.hint : 'Showing the last known backups at this destination.'}
         </span>
       ))}
     </div>

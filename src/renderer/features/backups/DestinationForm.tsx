@@ -159,8 +159,8 @@ export function DestinationForm({ destination, onSaved, onCancel }: DestinationF
           label="Passphrase"
           description={
             isEncrypted
-              ? 'It cannot be changed, because older backups need it. Enter it again if it is no longer stored.'
-              : 'Store it in a safe place. Without it, these backups cannot be restored.'
+              ? 'The passphrase cannot be changed, because existing backups need it. Enter it again if Swarmdeck no longer has it saved.'
+              : 'Store the passphrase in a safe place. Without it, these backups cannot be restored.'
           }
           placeholder={isEncrypted ? 'Leave empty to keep the saved one' : ''}
           {...form.text('passphrase')}

@@ -124,7 +124,7 @@ function Destination({ destination, onEdit, onRemove }: DestinationProps) {
         <div className={classes.destination} role="alert">
           <strong>Remove {name}?</strong>
           <span>
-            Its backups are not deleted, but are no longer listed.
+            Backups at this destination are not deleted, but are no longer listed.
             {encrypted && ' The saved passphrase is deleted. Without it, the backups cannot be restored.'}
           </span>
         </div>

@@ -176,7 +176,7 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
               <small>
                 The current data is not touched.{' '}
                 {isShare
-                  ? 'The new volume is on one node’s disk, not on the share.'
+                  ? 'The new volume is on one node’s disk, not on the network share.'
                   : 'Services can move to the new volume.'}
               </small>
             </div>

@@ -41,8 +41,8 @@ function DataChoice({ connectionId, service, found, onClose }: DataChoiceProps) 
     <div className={classes.form}>
       <p className={classes.intro}>
         {found.length === 0
-          ? `${service} has no backup at any destination. Bring its node back, or add the destination that holds its backups.`
-          : `${service} has backups of several volumes. Restore each one that it needs.`}
+          ? `${service} has no backup at any destination. Bring its node back online, or add the destination that holds its backups.`
+          : `${service} has backups of several volumes. Restore each volume that the service needs.`}
       </p>
       {found.length > 0 && (
         <ul className={classes.destinations}>

@@ -142,7 +142,7 @@ interface SaveProgress {
   readonly total: number
 }
 
-/** Downloads the archive as a file. Throws `backup.damaged` if it is truncated, `cancelled`, or a stream error. */
+/** Downloads the archive as a file. Throws `backup.damaged` if it is truncated and `cancelled` if aborted. */
 async function saveBackup(
   client: Client,
   backup: Backup,
@@ -185,7 +185,7 @@ function DeleteBackup({ backup, onClose, onDeleted }: DeleteBackupProps) {
           ? [
               {
                 tone: 'warn' as const,
-                text: 'Any unlock key saved with it is also deleted.',
+                text: 'Any unlock key saved with this backup is also deleted.',
                 detail: 'You still need that key to restore copies of this backup.',
               },
             ]

@@ -185,7 +185,7 @@ function CaRotation({ connectionId, rotating, rows }: CaRotationProps) {
             <span style={{ width: `${(progress.done / progress.total) * 100}%` }} />
           </span>
           <span>
-            {progress.done} of {progress.total} nodes have the new root
+            {progress.done} of {progress.total} nodes have the new root certificate
           </span>
         </>
       )}
@@ -296,7 +296,7 @@ function CertificateBar({
           <StatusGlyph
             status={secondsLeft <= 0 ? 'bad' : 'warn'}
             size={13}
-            label={secondsLeft <= 0 ? 'Expired' : 'Expiring: it should have been renewed by now'}
+            label={secondsLeft <= 0 ? 'Expired' : 'Expiring: the certificate should have been renewed by now'}
           />
         )}
       </span>

@@ -117,8 +117,8 @@ function OldAddressNotice({
       }
     >
       The swarm has {recordedAddress} on record, but the node is now at {currentAddress}. A new manager could
-      not reach it, and the swarm would lose quorum. Add only workers until the address is updated. Updating
-      it requires at least one worker.
+      not reach the node, and the swarm would lose quorum. Add only workers until the address is updated.
+      Updating the address requires at least one worker.
     </AttentionNotice>
   )
 }

@@ -27,7 +27,7 @@ export function JoinPanel({ connectionId, details }: JoinPanelProps) {
   return (
     <Panel
       title="Join this swarm"
-      count={`Anyone with a token who can reach port ${port} can join`}
+      count={`Anyone who has a token and can reach port ${port} can join`}
       flush
       action={
         <AddMachinesButton connectionId={connectionId} size="xs">
@@ -93,7 +93,7 @@ export function ordinal(count: number): string {
 export function describeExtraManager(managers: number): string {
   if (managers < 1) return ''
   const next = managers + 1
-  if (next > 7) return 'more than 7 managers add little and slow down every change'
+  if (next > 7) return 'more than 7 managers add little fault tolerance and slow down every change'
   if (toleratedFailures(next) === toleratedFailures(managers))
     return `a ${ordinal(next)} manager adds no fault tolerance, so aim for ${next + 1}`
   const tolerated = toleratedFailures(next)

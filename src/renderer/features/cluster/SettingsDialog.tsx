@@ -71,13 +71,13 @@ export function SettingsDialog({ connectionId, from: initial, control }: Setting
     >
       <div className={classes.twoColumns}>
         {number('snapshotInterval', 'Snapshot every', ' entries', 'Log entries between two Raft snapshots.')}
-        {number('keepOldSnapshots', 'Old snapshots kept', '', 'In addition to the latest one.')}
+        {number('keepOldSnapshots', 'Old snapshots kept', '', 'In addition to the latest snapshot.')}
         {number('heartbeatSeconds', 'Dispatcher heartbeat', ' s', 'How often nodes report to the managers.')}
         {number(
           'taskHistory',
           'Stopped tasks kept',
           ' per slot',
-          'Preserves their logs and errors. Use -1 to keep all.',
+          'Preserves the logs and errors of stopped tasks. Use -1 to keep all.',
         )}
       </div>
       <div className={classes.lifetime}>

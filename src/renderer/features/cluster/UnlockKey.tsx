@@ -56,7 +56,7 @@ function KeyView({ connectionId, onClose, retry, isNew = false, setupId }: KeyVi
     <div className={classes.form}>
       <p className={classes.description}>
         After a restart, a manager stays locked until you enter this key. Without it, that manager’s data
-        cannot be recovered. Store it somewhere you can reach even if the whole cluster is down.
+        cannot be recovered. Store the key somewhere you can reach even if the whole cluster is down.
       </p>
       <div className={classes.key}>
         <code>{key}</code>

@@ -61,7 +61,9 @@ export function NewKey({ connectionId, operation: accepted, control }: NewKeyPro
       <div className={classes.form}>
         <ErrorNotice error={error ?? new AppError('engine.failed', detail).toData()} />
         <div className={classes.foot}>
-          <span className={classes.note}>See the operation in the tray for details.</span>
+          <span className={classes.note}>
+            For details, see the operations tray at the bottom of the window.
+          </span>
           <Button size="md" variant="default" onClick={control.close}>
             Close
           </Button>

@@ -82,7 +82,7 @@ export function describeBackupQuorum(
         holds: false,
         message:
           managers === 1
-            ? 'It is the only manager, so the swarm cannot be changed during the backup.'
+            ? 'This node is the only manager, so the swarm cannot be changed during the backup.'
             : `Quorum is lost during the backup: ${remaining} of ${managers} managers remain, and ${needed} are needed.`,
       }
 }

@@ -157,8 +157,8 @@ export function AddressDialog({ connection, discovered = null, onClose }: Addres
               This node belongs to {duplicate.name}, which is already saved
             </StatusLabel>
             <div>
-              {duplicate.name} shows the whole swarm, and switches to another manager if the saved one is not
-              responding.{' '}
+              {duplicate.name} shows the whole swarm, and switches to another manager if the saved manager is
+              not responding.{' '}
               <Link to={address.overview(duplicate.id)} onClick={onClose}>
                 Open {duplicate.name}
               </Link>

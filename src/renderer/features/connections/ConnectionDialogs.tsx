@@ -138,17 +138,27 @@ function RemoveDialog({ connection, onClose }: RemoveDialogProps) {
       title={`Remove ${connection.name} from Swarmdeck?`}
       consequences={
         connection.demo
-          ? [{ tone: 'warn', text: 'The demo swarm stops.', detail: 'Opening it again starts a fresh one.' }]
-          : [
-              { tone: 'ok', text: 'The cluster keeps running.', detail: 'Nothing on it is changed.' },
+          ? [
               {
                 tone: 'warn',
-                text: 'Its address and saved credentials are deleted.',
+                text: 'The demo swarm stops.',
+                detail: 'Opening the demo again starts a new swarm.',
+              },
+            ]
+          : [
+              {
+                tone: 'ok',
+                text: 'The cluster keeps running.',
+                detail: 'Nothing in the cluster is changed.',
+              },
+              {
+                tone: 'warn',
+                text: 'The connection’s address and saved credentials are deleted.',
                 detail: 'Key files, known_hosts and the audit log are kept.',
               },
             ]
       }
-      note={connection.demo ? null : 'Can be added again by its address'}
+      note={connection.demo ? null : 'To undo, add the cluster again'}
       confirm={`Remove ${connection.name}`}
       destructive
       busy={remove.isPending}

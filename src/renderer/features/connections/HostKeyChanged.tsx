@@ -44,8 +44,8 @@ export function HostKeyChanged({ connection, error, hostKey, onRetry }: HostKeyC
             ]}
           />
           <p>
-            Swarmdeck will not connect until this is resolved. Ask the server’s administrator whether it was
-            reinstalled, and check the key on its console:
+            Swarmdeck will not connect until this is resolved. Ask the server’s administrator whether the
+            server was reinstalled, and check the key on its console:
           </p>
           <CommandLine commands={`ssh-keygen -lf ${keyFile(keyType)}`} label="Command to compare" />
           <p>{error.hint}</p>

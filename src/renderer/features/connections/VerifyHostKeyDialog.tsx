@@ -75,8 +75,8 @@ export function VerifyHostKeyDialog({ name, hostKey, onClose, onTrusted }: Verif
           <b>
             {host}:{port}
           </b>{' '}
-          {gate === undefined ? '' : `behind ${gate} `}before. Compare its key with a source that you trust.
-          After that, Swarmdeck rejects any other key.
+          {gate === undefined ? '' : `behind ${gate} `}before. Compare the host key with a source that you
+          trust. After that, Swarmdeck rejects any other key.
         </p>
         <div className={classes.key}>
           <div className={classes.keyHead}>
@@ -94,8 +94,8 @@ export function VerifyHostKeyDialog({ name, hostKey, onClose, onTrusted }: Verif
         <div className={classes.how}>
           <h3>How to compare</h3>
           <p className={dialog.intro}>
-            Run this on the server&apos;s console, or use the fingerprint that your provider showed at
-            creation:
+            Run this on the server&apos;s console, or use the fingerprint that your provider showed when the
+            server was created:
           </p>
           <CommandLine commands={`ssh-keygen -lf ${keyFile(keyType)}`} label="Command to compare" />
         </div>

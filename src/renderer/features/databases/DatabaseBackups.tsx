@@ -101,7 +101,7 @@ export function BackupSuggestion({ name }: { readonly name: string }) {
   return (
     <AttentionNotice
       tone="warn"
-      title={`No rule backs up ${name}.`}
+      title={`${name} has no backup rule.`}
       actions={
         <DisabledReason reason={blocked}>
           <Button size="xs" variant="default" onClick={openScheduleDialog}>
@@ -110,7 +110,7 @@ export function BackupSuggestion({ name }: { readonly name: string }) {
         </DisabledReason>
       }
     >
-      Its data is on the disk of one node.
+      The database is stored on a single node’s disk.
     </AttentionNotice>
   )
 }

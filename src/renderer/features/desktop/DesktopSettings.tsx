@@ -47,7 +47,10 @@ export function DesktopPanel({ client }: DesktopProps) {
             onChange={(event) => !change.isPending && change.mutate(event.currentTarget.checked)}
           />
           {change.isError && (
-            <ErrorNotice title="Start at login was not changed." error={errorData(change.error)} />
+            <ErrorNotice
+              title="The “Start at login” setting was not changed."
+              error={errorData(change.error)}
+            />
           )}
           <p className={typography.muted}>
             {settings.data.hasTray

@@ -42,7 +42,7 @@ function LocalOnlyPortForm(props: OpenPortOptions & { readonly onClose: () => vo
   if (host === null) return <OpenPortForm {...props} />
   return (
     <ConfirmForm
-      intro={`This window shows ${host.name}, so the port would open there. Open it from Swarmdeck on this computer.`}
+      intro={`This window is connected to ${host.name}, so the port would open on that host. To open the port locally, switch to this computer.`}
       confirm="Switch to this computer"
       onClose={props.onClose}
       onConfirm={() => switchHost(null)}

@@ -28,7 +28,7 @@ export function ClusterPlaceholder({ state }: { readonly state: ClusterSnapshot 
             title={`${connection.name} is not connected`}
             action={<ConnectButton connectionId={connection.id} />}
           >
-            Connect to see this cluster. Swarmdeck does not keep its state between connections.
+            Connect to see this cluster. Swarmdeck does not keep the cluster state between connections.
           </EmptyState>
         </div>
       )

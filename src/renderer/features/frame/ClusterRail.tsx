@@ -11,7 +11,7 @@ import { getClusterStatus } from '../../../shared/model/connectionStatus.ts'
 import { distinctInitials } from './distinctInitials.ts'
 import classes from './ClusterRail.module.css'
 
-/** With this many clusters, the badges are packed more tightly. */
+/** Minimum number of clusters at which the badges use the compact layout. */
 const COMPACT_CLUSTER_COUNT = 14
 
 export function ClusterRail({ current }: { readonly current: string | null }) {

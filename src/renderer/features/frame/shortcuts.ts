@@ -18,7 +18,7 @@ export const shortcuts: readonly Shortcut[] = [
     keys: ['L'],
     description: 'Show logs for the open or highlighted service or node',
   },
-  { keys: ['T'], description: 'Open a terminal for that service or node' },
+  { keys: ['T'], description: 'Open a terminal for the open or highlighted service or node' },
   { keys: ['S'], description: 'Scale the service' },
   { keys: ['R'], description: 'Restart the service' },
   { keys: ['E'], description: 'Edit the service' },

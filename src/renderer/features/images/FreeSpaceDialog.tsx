@@ -101,7 +101,7 @@ export function FreeSpaceDialog({ connectionId, control }: FreeSpaceDialogProps)
       intro={
         isScheduled
           ? 'Each run removes the selected item types. The list shows what a run would remove right now.'
-          : 'No running task needs any of this. Removed images are pulled again when needed.'
+          : 'No running task needs these items. Removed images are pulled again when needed.'
       }
       commands={isScheduled ? commandLine(action('')) : commands}
       foldCommands

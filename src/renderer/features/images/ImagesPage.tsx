@@ -146,7 +146,7 @@ function Footer({ reading, isReading, newer }: FooterProps) {
     <div className={classes.foot}>
       <span>
         {formatBytes(uniqueBytes)} of images,{' '}
-        <b>{formatBytes(sum(spaces.map(({ imageBytes }) => imageBytes)))}</b> on all nodes
+        <b>{formatBytes(sum(spaces.map(({ imageBytes }) => imageBytes)))}</b> across all nodes
       </span>
       {largest !== undefined && largest.bytes > 0 && (
         <span>

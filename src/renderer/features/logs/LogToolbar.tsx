@@ -184,7 +184,11 @@ function Levels({ byLevel, levels, onLevels }: LogToolbarProps) {
       {available.map((level) => (
         <Tooltip
           key={level}
-          label={levels.has(level) ? 'Ctrl+click to deselect' : 'Show only this level. Ctrl+click to add it'}
+          label={
+            levels.has(level)
+              ? 'Ctrl+click to deselect'
+              : 'Show only this level. Ctrl+click to add it to the selection'
+          }
         >
           <button
             type="button"

@@ -232,7 +232,7 @@ export function LogsPane({ target }: LogsPaneProps) {
       )}
       {searchResult.state === 'stopped' && (
         <div className={classes.strip} role="alert">
-          Search stopped: this pattern took too long on some lines. Simplify it.
+          Search stopped: this pattern took too long on some lines. Use a simpler pattern.
         </div>
       )}
       {isHistorySearch && (

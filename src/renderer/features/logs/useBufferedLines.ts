@@ -17,7 +17,7 @@ interface Snapshot extends BufferedLines {
 }
 const EMPTY: BufferedLines = { lines: [], waiting: 0, isFlood: false }
 
-/** The pause after a render is this many times as long as the render, which keeps the UI responsive. */
+/** Ratio of the pause after a render to the render's duration. The pause keeps the UI responsive. */
 const IDLE_FACTOR = 3
 /** If this many lines arrive between renders, rendering is throttled to once per FLOOD_INTERVAL_MS. */
 const FLOOD_LINES = 200

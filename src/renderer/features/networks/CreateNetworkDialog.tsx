@@ -67,7 +67,7 @@ export function CreateNetworkDialog({ connectionId, existing, control }: CreateN
           <Switch label="Internal: block external access" {...form.checkbox('internal')} />
           {!existing.some(({ ingress }) => ingress) && (
             <Switch
-              label="Ingress: publish ports through it"
+              label="Ingress: use this network for published ports"
               description="The ingress network makes published ports available on every node. This swarm does not have one."
               {...form.checkbox('ingress')}
             />
@@ -113,7 +113,9 @@ function Subnets({ form: { subnets }, errors, onChange }: SubnetsProps) {
   return (
     <div className={classes.form} role="group" aria-label="Subnets">
       {subnets.length === 0 && (
-        <p className={typography.note}>Without a subnet the swarm picks a free one from its address pools.</p>
+        <p className={typography.note}>
+          If you add no subnet, Docker picks an unused subnet from its address pools.
+        </p>
       )}
       {subnets.map((each, index) => {
         const field = (name: keyof SubnetForm, label: string, placeholder: string) => (

@@ -69,7 +69,7 @@ function NetworkView({ connectionId, network, users, shared }: NetworkViewProps)
   const disabledReason = predefinedNetworks.has(name)
     ? 'Predefined Docker networks cannot be removed'
     : users.length > 0
-      ? `${formatList(users, 6)} ${users.length === 1 ? 'is' : 'are'} attached to it`
+      ? `${formatList(users, 6)} ${users.length === 1 ? 'is' : 'are'} attached to this network`
       : null
   return (
     <DetailPage
@@ -174,7 +174,7 @@ function Details({ connectionId, network, shared }: DetailsProps) {
           rows={services}
           rowId={(service) => service.id}
           overflow="break"
-          empty="No service is attached to it."
+          empty="No services are attached to this network."
           columns={[
             {
               label: 'Service',

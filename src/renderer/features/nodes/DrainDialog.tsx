@@ -39,7 +39,7 @@ export function DrainDialog({ actions: requested, ...common }: DrainDialogProps)
           {preview !== null && (preview.places ?? []).length > 0 && (
             <Switch
               label="Start a second task first"
-              description="Keeps services that run only on this node available. The extra task is removed after the drain."
+              description="Avoids downtime for services that run only on this node. The extra task is removed after the drain."
               checked={scaleUpFirst}
               onChange={(event) => setScaleUpFirst(event.currentTarget.checked)}
             />

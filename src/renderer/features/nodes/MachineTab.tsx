@@ -29,7 +29,7 @@ export function MachineTab({ connectionId, node, links: { links, error } }: Mach
     if (links === null) return <LoadingRows label="Loading connections" />
     return (
       <EmptyState title={`No connection details for ${node.hostname} yet`}>
-        They appear as soon as Swarmdeck has loaded the swarm’s node list.
+        The details appear as soon as Swarmdeck has loaded the swarm’s node list.
       </EmptyState>
     )
   }

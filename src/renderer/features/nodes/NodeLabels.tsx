@@ -26,7 +26,7 @@ export function NodeLabels({ node }: { readonly node: SwarmNode }) {
     <div className={classes.labels}>
       <section className={classes.section}>
         <h2>Node labels</h2>
-        <p>Use them in placement constraints as node.labels.key==value.</p>
+        <p>Use node labels in placement constraints, such as “node.labels.key==value”.</p>
         <KeyValueEditor
           noun="label"
           pairs={pairs}
@@ -50,7 +50,7 @@ export function NodeLabels({ node }: { readonly node: SwarmNode }) {
         <section className={classes.section}>
           <h2>Engine labels</h2>
           <p>
-            These are set in the Docker daemon configuration on the node. Constraints refer to them as
+            Engine labels are set in the Docker daemon configuration on the node. Constraints refer to them as
             engine.labels.
           </p>
           <ul className={classes.fixed}>

@@ -142,7 +142,7 @@ function NodeAlerts({ node: { id } }: SectionProps) {
         Alerts
         <Link to={address.alerts(connection.id)}>Rules</Link>
       </h3>
-      {matching.length === 0 && <p>None in 30 days.</p>}
+      {matching.length === 0 && <p>No alerts in the last 30 days.</p>}
       {matching.map(({ id: alertId, text, since, endedAt, severity }) => (
         <p key={alertId} className={classes.alert}>
           <StatusGlyph

@@ -36,7 +36,8 @@ export function UnreachableNodesNotice({
       <div className={classes.missingWords}>
         <b>
           {missing.length} of {formatPlural(nodes.length, 'node')} could not be queried, so their {subject}{' '}
-          are not shown.{missing.some(({ error }) => isShareHang(error)) && ' A share is not responding.'}
+          are not shown.
+          {missing.some(({ error }) => isShareHang(error)) && ' A network share is not responding.'}
         </b>
         {!isCollapsed && (
           <ul>

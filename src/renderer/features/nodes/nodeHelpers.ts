@@ -55,7 +55,7 @@ export function getRoleDisabledReason(nodes: readonly SwarmNode[], managers: num
       ? 'Demote one node at a time, because each demotion changes the quorum'
       : 'Promote one node at a time, so that each is ready before the next'
   }
-  return first?.role === 'manager' && managers === 1 ? 'It is the only manager' : null
+  return first?.role === 'manager' && managers === 1 ? 'This node is the only manager' : null
 }
 
 export function getRemoveDisabledReason(
@@ -64,7 +64,7 @@ export function getRemoveDisabledReason(
 ): string | null {
   const connectedNode = nodes.find(({ id }) => id === connectedNodeId)
   if (connectedNode !== undefined)
-    return `Swarmdeck is connected through ${connectedNode.hostname}. Connect to another manager to remove it`
+    return `Swarmdeck is connected through ${connectedNode.hostname}. Connect to another manager to remove this node`
   return nodes.length > 1 && nodes.some(({ role }) => role === 'manager')
     ? 'Remove managers one at a time'
     : null

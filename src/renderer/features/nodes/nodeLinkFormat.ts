@@ -36,7 +36,7 @@ export const linkOrder = ['Failed', 'New key', 'Prompt', 'Testing', 'None', 'Unt
 
 const routeDescriptions: Readonly<Record<NodeRoute, string>> = {
   connection: 'The cluster connection goes to this node',
-  direct: 'Directly to its address, with the cluster’s credentials',
+  direct: 'Directly to the node’s address, with the cluster’s credentials',
   throughManager: 'Through the connected manager as a jump host, with the same credentials',
   own: 'Custom route for this node',
 }

@@ -55,7 +55,10 @@ export function FirstSteps({ state }: { readonly state: ClusterSnapshot }) {
           </Button>
         </Step>
         {firstService === undefined ? (
-          <Step title="Try a service" sentence="A small web server on port 8080, to see that it works.">
+          <Step
+            title="Try a service"
+            sentence="A small web server on port 8080, to check that the swarm works."
+          >
             <ActionButton action={createSample}>Create hello…</ActionButton>
           </Step>
         ) : (

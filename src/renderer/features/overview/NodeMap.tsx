@@ -14,7 +14,7 @@ import { nodeTiles } from './nodeTiles.ts'
 import { QuorumTile } from './QuorumTile.tsx'
 import classes from './Overview.module.css'
 
-/** An 8 × 5 grid fits this many nodes next to the two-cell quorum tile. Larger clusters show TRUNCATED_TILES nodes. */
+/** Node tiles that fit in an 8 × 5 grid with the two-cell quorum tile. Larger clusters show TRUNCATED_TILES. */
 const MAX_TILES = 38
 const TRUNCATED_TILES = 18
 

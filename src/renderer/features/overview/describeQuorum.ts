@@ -24,7 +24,7 @@ export function describeQuorum({ managers, reachable, needed }: ClusterHealth['q
       sentence: `${count} If it fails, the swarm cannot be managed.`,
     }
   }
-  const tolerance = spare === 0 ? 'there is none to spare' : `${spare} can fail`
+  const tolerance = spare === 0 ? 'one more failure would lose quorum' : `${spare} can fail`
   return {
     status: spare === 0 ? 'warn' : 'ok',
     word: spare === 0 ? 'Quorum at risk' : 'Quorum healthy',

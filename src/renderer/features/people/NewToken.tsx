@@ -166,7 +166,7 @@ function CreatedToken({ name, token, onClose }: CreatedTokenProps) {
   return (
     <Panel title={`Token for ${name}`}>
       <div className={classes.form}>
-        <p>Copy it now: it is not shown again.</p>
+        <p>Copy the token now. It will not be shown again.</p>
         <pre className={classes.token} tabIndex={0} aria-label="Token">
           {token}
         </pre>

@@ -53,8 +53,8 @@ export function PeoplePanel({ onNew }: { readonly onNew: () => void }) {
           </div>
           <p className={classes.foot}>
             {people.data.length === 1 && blocked === null && 'Give everyone a token of their own. '}
-            Anyone with SSH or Docker access to a manager has root access to it, whatever their role. So do
-            operators, because they can start containers that mount a node’s disks.
+            Anyone with SSH or Docker access to a manager has root access to that manager, whatever their
+            role. So do operators, because they can start containers that mount a node’s disks.
           </p>
         </>
       )}
@@ -85,7 +85,9 @@ function PeopleTable({ people }: { readonly people: readonly Person[] }) {
             <>
               {person.name}
               {isUnused(person) && (
-                <span className={classes.warning}>Not used for over 90 d, and it never expires.</span>
+                <span className={classes.warning}>
+                  This token never expires and has not been used for over 90 days.
+                </span>
               )}
             </>
           ),
@@ -178,12 +180,12 @@ function RevokeForm({ person, onClose }: { readonly person: Person; readonly onC
               {
                 tone: 'warn' as const,
                 text: `${rules.length} ${rules.length === 1 ? 'rule' : 'rules'} will be disabled.`,
-                detail: `${rules.map(describeRule).join(', ')}. To keep a rule running, enable it again in Automation. You then own it.`,
+                detail: `${rules.map(describeRule).join(', ')}. To keep a rule running, enable it again in Automation. You then become the rule’s owner.`,
               },
             ]),
         {
           tone: 'ok',
-          text: lastUsedAt === null ? 'It was never used.' : 'Services and stacks keep running.',
+          text: lastUsedAt === null ? 'This token was never used.' : 'Services and stacks keep running.',
           detail: '',
         },
       ]}
@@ -195,8 +197,8 @@ function RevokeForm({ person, onClose }: { readonly person: Person; readonly onC
             {lastAuditEntry !== undefined && (
               <>
                 {' '}
-                Its last change was <RelativeTime at={lastAuditEntry.at} suffix="ago" />, to{' '}
-                {lastAuditEntry.target}: {lastAuditEntry.text}.
+                The last change made with this token was <RelativeTime at={lastAuditEntry.at} suffix="ago" />,
+                to {lastAuditEntry.target}: {lastAuditEntry.text}.
               </>
             )}
           </>

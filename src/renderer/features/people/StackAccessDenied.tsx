@@ -18,7 +18,7 @@ export function StackAccessDenied({ connection: { id, stacks = [] } }: { readonl
           </Button>
         }
       >
-        Your token is limited to {stacks.join(', ')}. An admin can give you one for all stacks.
+        Your token is limited to {stacks.join(', ')}. An admin can give you a token for all stacks.
       </EmptyState>
     </div>
   )

@@ -57,8 +57,8 @@ export function CreateSecretOrConfigDialog(props: CreateSecretOrConfigDialogProp
             label="Name"
             description={
               source === 'driver'
-                ? 'It cannot be changed later.'
-                : `It cannot be changed later. Rotating it creates ${name || 'name'}_v2.`
+                ? 'The secret cannot be changed later.'
+                : `The value cannot be changed later. Rotating the ${kind} creates ${name || 'name'}_v2.`
             }
             {...form.text('name')}
             error={

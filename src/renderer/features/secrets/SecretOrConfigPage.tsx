@@ -151,7 +151,7 @@ function UsedBy({ connectionId, row: { object } }: SectionProps) {
         rows={object.users}
         rowId={(user) => `${user.serviceId} ${user.target}`}
         overflow="break"
-        empty={`No service uses it. Add it to a service with docker service update --${object.kind}-add ${object.name}, or reference it in a stack file.`}
+        empty={`No service uses this ${object.kind}. Add it to a service with “docker service update --${object.kind}-add ${object.name}”, or reference it in a stack file.`}
         columns={[
           {
             label: 'Service',

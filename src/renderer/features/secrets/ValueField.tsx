@@ -129,7 +129,7 @@ export function ValueField({
       {trimmed !== null && (
         <p className={classes.lineEnd} role="status">
           <StatusLabel status="warn">The value ends with a line break.</StatusLabel>
-          <span>Most programs treat it as part of the password.</span>
+          <span>Most programs treat the line break as part of the password.</span>
           <Button size="compact-xs" variant="default" onClick={() => onChange(trimmed)}>
             Remove the line break
           </Button>

@@ -56,4 +56,4 @@ export function getRemoveDisabledReason(objects: readonly SwarmObject[]): string
 }
 
 export const getRotateDisabledReason = ({ driver }: SwarmObject): string | null =>
-  driver === null ? null : `Its value is stored by the plugin ${driver}`
+  driver === null ? null : `The secret’s value is stored by the plugin ${driver}`

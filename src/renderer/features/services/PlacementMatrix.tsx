@@ -18,7 +18,7 @@ export function PlacementMatrix({ table }: { readonly table: PlacementTable }) {
   return (
     <div className={classes.scroll}>
       <SimpleTable
-        label="Nodes and the rules they fail"
+        label="Failed placement rules by node"
         rows={rows.slice(0, MAX_ROWS)}
         rowId={({ node }) => node.id}
         overflow="nowrap"

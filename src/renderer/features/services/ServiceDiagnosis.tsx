@@ -80,7 +80,7 @@ export function ServiceDiagnosis({ service, tasks, isCollapsed = false }: Servic
           </div>
           {remedies.length > 0 && (
             <div className={classes.help}>
-              <h2>{placement === null ? 'Suggested fixes' : 'How to get it scheduled'}</h2>
+              <h2>{placement === null ? 'Suggested fixes' : 'How to get the service scheduled'}</h2>
               <ul>
                 {remedies.map((remedy, index) => (
                   <Remedy key={remedy.title} remedy={remedy} isFirst={index === 0} />
@@ -157,15 +157,15 @@ function remediesFor(
       : [
           {
             title: 'Roll back to the previous version',
-            detail: 'Its tasks restart with the settings and image from before the last update.',
+            detail: 'The service’s tasks restart with the settings and image from before the last update.',
             button: { label: 'Roll back…', does: action },
           },
         ]),
     ...(mode.kind === 'replicated' && mode.replicas > 0
       ? [
           {
-            title: 'Stop it for now',
-            detail: 'Scale to 0. Its settings and volumes are kept.',
+            title: 'Stop the service for now',
+            detail: 'Scale to 0. The service’s settings and volumes are kept.',
             button: {
               label: 'Scale to 0…',
               does: { kind: 'service.scale', service: name, replicas: 0, from: mode.replicas } as const,

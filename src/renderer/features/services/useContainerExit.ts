@@ -110,7 +110,7 @@ export function suggestMemoryLimit(
   const nodesWithCapacity = nodes.filter(({ free }) => free > suggestedLimit).slice(0, 2)
   const usageText = isPeakKnown
     ? `A task used up to ${formatBytes(peak)} in the last 30 days.`
-    : 'Its actual requirement is unknown, because it has not run with a higher limit.'
+    : 'The service’s actual memory requirement is unknown, because it has not run with a higher limit.'
   const free =
     nodes.length === 0
       ? ''
@@ -118,7 +118,7 @@ export function suggestMemoryLimit(
         ? ' No node has that much free memory.'
         : ` ${formatList(nodesWithCapacity.map((each) => `${each.name} (${formatBytes(each.free)} free)`))} ${nodesWithCapacity.length === 1 ? 'has' : 'have'} enough memory.`
   return {
-    title: `Raise its memory limit to ${formatBytes(suggestedLimit)}`,
+    title: `Raise the memory limit to ${formatBytes(suggestedLimit)}`,
     detail: `${usageText}${free}`,
     button: {
       label: 'Raise limit…',

@@ -23,7 +23,7 @@ import typography from '../../ui/typography.module.css'
 import { useSecretStorageNote } from '../connections/secretStorageNote.ts'
 import classes from './SettingsPage.module.css'
 
-const NO_CLUSTER_MESSAGE = 'Connect to a cluster first, so that it can verify the credentials'
+const NO_CLUSTER_MESSAGE = 'Connect to a cluster first, so that the cluster can verify the credentials'
 
 export function RegistriesPanel() {
   const client = useClient()

@@ -124,7 +124,7 @@ function consequencesOf({ state, holdsKey }: SetupSummary): readonly Consequence
   const key: Consequence = {
     tone: 'bad',
     text: 'The stored unlock key is deleted.',
-    detail: 'Save it first. Without it, a manager stays locked after a restart.',
+    detail: 'Save a copy of the key first. Without it, a manager stays locked after a restart.',
   }
   if (state === 'done') return [key, { tone: 'ok', text: 'The swarm is not changed.', detail: '' }]
   return [

@@ -41,8 +41,8 @@ export function checkHeadline(
   const isProbing = setup.reach.some(({ state }) => state === 'waiting' || state === 'probing')
   const sentence =
     setup.kind === 'new'
-      ? 'Swarmdeck applies the selected fixes, then creates the swarm. Deselect any that you want to apply yourself. Managers control the swarm and run services; workers only run services.'
-      : 'Swarmdeck applies the selected fixes, then adds the servers. Deselect any that you want to apply yourself. Managers control the swarm and run services; workers only run services.'
+      ? 'Swarmdeck applies the selected fixes, then creates the swarm. Deselect any fixes that you want to apply yourself. Managers control the swarm and run services; workers only run services.'
+      : 'Swarmdeck applies the selected fixes, then adds the servers. Deselect any fixes that you want to apply yourself. Managers control the swarm and run services; workers only run services.'
   const headline = (title: string): Headline => ({ title, description: sentence })
   const checked =
     checkedCount === 0 ? '' : total === 1 ? 'Server checked.' : `${checkedCount} of ${total} servers checked.`
@@ -75,7 +75,7 @@ export function runHeadline({ state, kind, choices }: Setup, operation: Operatio
     return {
       title: `${verb} ${choices.name}${steps.length === 0 ? '' : `: ${done} of ${steps.length} steps done`}.`,
       description:
-        'This continues if you leave the page. You can follow its progress in the bar at the bottom.',
+        'The operation continues if you leave the page. You can follow its progress in the bar at the bottom.',
     }
   }
   return {

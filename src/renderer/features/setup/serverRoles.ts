@@ -66,7 +66,7 @@ export function summarizeManagers(
       ? summary(
           'idle',
           'One manager',
-          'If it goes down, services keep running but you cannot change anything.',
+          'If the manager goes down, services keep running but you cannot change anything.',
         )
       : summary(
           'warn',

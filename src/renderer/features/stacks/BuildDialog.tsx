@@ -107,7 +107,8 @@ export function BuildDialog(props: BuildDialogProps) {
       )}
       {build?.inline !== undefined && (
         <p className={classes.quiet}>
-          The inline Dockerfile from the Compose file is included. If it copies no files, choose Text.
+          The inline Dockerfile from the Compose file is included. If the Dockerfile copies no files, choose
+          “Text” as the source.
         </p>
       )}
       <TextInput

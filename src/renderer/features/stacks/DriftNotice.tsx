@@ -32,7 +32,7 @@ export function DriftNotice({ connectionId, stack }: DriftNoticeProps) {
   const fields = (data?.services ?? []).flatMap(({ service, fields: changed }) =>
     changed.map(
       ({ name, now, after }) =>
-        `${nameInFile(stack, service)} ${name} ${after === null ? '' : `was ${after}, `}is ${now ?? 'not set'}`,
+        `${nameInFile(stack, service)} ${name} ${after === null ? '' : `was ${after}, `}is now ${now ?? 'not set'}`,
     ),
   )
   if (data === undefined || fields.length === 0) return null

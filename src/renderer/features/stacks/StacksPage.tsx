@@ -50,7 +50,7 @@ export function StacksPage() {
       empty={
         <EmptyState title="No stacks are running" action={newStack}>
           A stack is a group of services defined in a Compose file. Create one here. Stacks deployed with
-          docker stack deploy also appear in this list.
+          “docker stack deploy” also appear in this list.
         </EmptyState>
       }
     >

@@ -31,9 +31,9 @@ export function LockedPage({ connection, onRefresh }: ProblemPageProps) {
       <Panel title="If you lost the key">
         <div className={classes.form}>
           <p className={classes.description}>
-            Get it from any unlocked manager of this swarm, with docker swarm unlock-key or on its Cluster
-            page. If all managers are locked, the swarm state cannot be recovered, and backups also need their
-            original key. The only option then is to leave the swarm and start over.
+            Get the key from any unlocked manager of this swarm: run “docker swarm unlock-key” or open its
+            Cluster page. If all managers are locked, the swarm state cannot be recovered, and backups also
+            need their original key. The only option then is to leave the swarm and start over.
           </p>
           <div className={classes.row}>
             <LeaveButton force />

@@ -92,7 +92,7 @@ function quorumHeader(
         status: 'bad',
         title: `${name} has lost quorum`,
         description:
-          'Quorum means that a majority of the managers is up. Until it is restored, existing tasks keep running, but nothing can be changed and failed tasks are not replaced.',
+          'Quorum means that a majority of the managers is up. Until quorum is restored, existing tasks keep running, but nothing can be changed and failed tasks are not replaced.',
       }
 }
 

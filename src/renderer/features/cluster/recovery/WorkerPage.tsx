@@ -21,7 +21,7 @@ export function WorkerPage({ connection, onRefresh }: ProblemPageProps) {
       connection={connection}
       status="idle"
       title={`${connection.name} is a worker, not a manager`}
-      description="It runs tasks, but only a manager can show or change the cluster. Connect to one of its managers."
+      description="A worker runs tasks, but only a manager can show or change the cluster. Connect to a manager of this swarm."
       onRefresh={async () => {
         onRefresh()
         await refetch()
@@ -41,7 +41,7 @@ export function WorkerPage({ connection, onRefresh }: ProblemPageProps) {
       <div className={classes.row}>
         <LeaveButton force={false} />
         <span className={typography.note}>
-          Its tasks move to other nodes. The swarm lists this node as down until you remove it.
+          This node’s tasks move to other nodes. The swarm lists this node as down until you remove it.
         </span>
       </div>
     </ProblemLayout>

@@ -68,7 +68,7 @@ function detailOf(
 ): string | null {
   if (state.state === 'testing') return state.step
   if (state.state === 'asking') return null
-  if (key !== null) return 'Compare it below.'
+  if (key !== null) return 'Compare the host key below.'
   return error === null ? null : `${error.message} ${error.hint}`
 }
 

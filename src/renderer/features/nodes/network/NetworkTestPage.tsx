@@ -211,7 +211,7 @@ function Result({ state, test }: ResultProps) {
                 priority.
               </span>
             )}
-            {testedPorts.length === 1 && <span>“Test again” tries all ports.</span>}
+            {testedPorts.length === 1 && <span>“Test again” checks all ports.</span>}
           </p>
           <UntestedNodes test={test} />
         </Panel>

@@ -150,11 +150,11 @@ function OpenPortForm({ remedy, port, name }: OpenPortFormProps) {
   const commands = [...remedy.commands, ...(isPersistent ? (keep ?? []) : [])]
   return (
     <>
-      <h3>Fix to run on {name}</h3>
+      <h3>Commands to run on {name}</h3>
       <CommandLine label="Commands" wrap commands={commands.map(withSudo)} />
       {keep !== undefined && keep.length > 0 && (
         <Checkbox
-          label="Keep it open after a restart"
+          label="Keep the port open after a restart"
           description={`Otherwise the port closes when ${name} restarts`}
           checked={isPersistent}
           onChange={(event) => setPersistent(event.currentTarget.checked)}
@@ -162,8 +162,8 @@ function OpenPortForm({ remedy, port, name }: OpenPortFormProps) {
       )}
       {keep?.length === 0 && (
         <p className={typography.note}>
-          The port closes again when {name} restarts, because Swarmdeck does not know how to save its firewall
-          rules.
+          The port closes again when {name} restarts, because Swarmdeck does not know how to save this node’s
+          firewall rules.
         </p>
       )}
       <div>

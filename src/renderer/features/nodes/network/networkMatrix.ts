@@ -103,7 +103,7 @@ const MAX_NAMED_ROUTES = 2
 /** For example `1 of 20 directions is broken: node5 to node3 loses all overlay traffic.` */
 export function summarizeTest(test: NetworkTest): TestSummary {
   const { tried: tested, broken: count } = countDirections(test)
-  if (tested === 0) return { lead: 'No direction could be tested.', broken: [], rest: '' }
+  if (tested === 0) return { lead: 'No connection between nodes could be tested.', broken: [], rest: '' }
   if (count === 0) {
     const lead = tested === 1 ? 'The direction is open.' : `All ${formatCount(tested)} directions are open.`
     return { lead, broken: [], rest: '' }

@@ -42,7 +42,7 @@ export function UpdateSection({ form }: SectionProps) {
       form={form}
       field="update"
       title="Updates"
-      defaultText="Default: one task at a time, old ones stop first, and a failure pauses the update."
+      defaultText="Default: one task at a time, old tasks stop first, and a failure pauses the update."
     />
   )
 }

@@ -38,7 +38,7 @@ export function RepairLine({ repair }: { readonly repair: Repair }) {
       </CommandDisclosure>
       {needed && !chosen && (
         <p className={classes.requiredWarning}>
-          {name} cannot join without this fix. Select it, or apply it yourself and check again.
+          {name} cannot join without this fix. Select the fix, or apply it yourself and check again.
         </p>
       )}
     </div>

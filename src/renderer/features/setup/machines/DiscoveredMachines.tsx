@@ -36,13 +36,14 @@ export function DiscoveredMachines() {
       {found.isError && (
         <ErrorNotice
           error={errorData(found.error)}
-          title="This computer could not be searched."
+          title="Could not search this computer for SSH hosts and Docker contexts."
           onRetry={() => void found.refetch()}
         />
       )}
       {found.isSuccess && hosts.length === 0 && (
         <p className={classes.explanation}>
-          No hosts in ~/.ssh/config, SSH Docker contexts or local Docker installation were found.
+          Swarmdeck found no hosts in ~/.ssh/config, no Docker contexts that use SSH, and no local Docker
+          installation.
         </p>
       )}
       {hosts.length > FILTER_THRESHOLD && (

@@ -138,7 +138,7 @@ export function EditStep(props: EditStepProps) {
       )}
       {sourceBeforeAdapt !== null && (
         <div className={classes.banner} role="status">
-          <span>The files were adapted.</span>
+          <span>The files were adapted for Swarm.</span>
           <Button
             size="xs"
             variant="default"

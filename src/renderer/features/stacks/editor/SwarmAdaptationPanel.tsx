@@ -195,8 +195,8 @@ function TestShareLink({ typed }: { readonly typed: string }) {
   if (useStacksBlock() !== null) return null
   return (
     <p className={classes.quiet}>
-      <Link to={`${page}?share=${encodeURIComponent(typed)}`}>Test it on the nodes</Link> before a service
-      relies on it. If you save the share there, you can select it here by name.
+      <Link to={`${page}?share=${encodeURIComponent(typed)}`}>Test the share on the nodes</Link> before a
+      service relies on it. If you save the share on that page, you can select it here by name.
     </p>
   )
 }

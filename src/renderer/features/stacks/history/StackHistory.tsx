@@ -57,8 +57,8 @@ export function StackHistory({ connectionId, stack }: StackHistoryProps) {
           </Button>
         }
       >
-        Swarmdeck saves the files, plan and outcome of each deploy. This stack was created elsewhere. Edit it
-        to generate files from its running services.
+        Swarmdeck saves the files, plan and outcome of each deploy. This stack was created elsewhere. Edit the
+        stack to generate files from its running services.
       </EmptyState>
     )
   }
@@ -158,7 +158,7 @@ interface RollBackButtonProps {
 /** Opens the rollback plan. Nothing changes until the user confirms it. */
 function RollBackButton({ to, number, isLive }: RollBackButtonProps) {
   return isLive ? (
-    <DisabledReason reason="This is the current revision. Use Redeploy to revert manual changes">
+    <DisabledReason reason="This is the current revision. To revert manual changes, redeploy the stack">
       <Button variant="default" size="xs">
         Roll back to {number}…
       </Button>

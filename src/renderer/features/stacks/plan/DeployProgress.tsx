@@ -140,7 +140,8 @@ const outcomes: Readonly<Record<Operation['state'], (stack: string) => string>> 
   paused: (stack) => `${stack} was partially deployed: an update is paused and needs your decision.`,
   failed: (stack) => `${stack} was not deployed as planned.`,
   superseded: (stack) => `A newer change to ${stack} superseded this deploy.`,
-  detached: (stack) => `Swarmdeck stopped following the deploy of ${stack}. It continues in the cluster.`,
+  detached: (stack) =>
+    `Swarmdeck stopped following the deploy of ${stack}. The deploy continues in the cluster.`,
   stopped: (stack) => `The deploy of ${stack} was stopped. The remaining steps were skipped.`,
 }
 const describeOutcome = (stack: string, { state }: Operation): string => outcomes[state](stack)
