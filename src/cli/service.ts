@@ -168,7 +168,7 @@ export async function runServiceCommand(args: readonly string[], script: string)
   if (process.getuid?.() !== 0) {
     // Use absolute paths, because Node and Swarmdeck may not be on root's PATH.
     const line = shellLine(['sudo', process.execPath, realpathSync(script), 'service', ...args])
-    console.error(`swarmdeck: this needs root. Run:\n  ${line}`)
+    console.error(`swarmdeck: this command needs root. Run:\n  ${line}`)
     return 1
   }
   if (verb === 'uninstall' && !existsSync(unitFile)) {
@@ -265,15 +265,18 @@ async function printAccessInstructions({ port, user }: { port: number; user: str
   }
   const token = process.stdout.isTTY ? `#token=${readFileSync(tokenFile, 'utf8').trim()}` : ''
   console.log(`Swarmdeck is running at ${address}${token} and will start automatically at boot.`)
-  if (token === '') console.log(`Its token is in ${tokenFile}.`)
+  if (token === '') console.log(`The access token is in ${tokenFile}.`)
   const login = process.env['SUDO_USER'] ?? userInfo().username
   const localMachine = { user: login, env: process.env, platform: process.platform, name: hostname() }
   const forward = forwardCommand(new URL(address), localMachine)
-  if (forward !== null) console.log(`To open it from your own computer, run this there first:\n  ${forward}`)
+  if (forward !== null)
+    console.log(
+      `To open Swarmdeck from your own computer, first run this command on that computer:\n  ${forward}`,
+    )
   const key = spawnSync('sh', ['-c', `cat ~${user}/.ssh/id_ed25519.pub`], { encoding: 'utf8' }).stdout.trim()
   if (key !== '')
     console.log(
-      `To give it access to other servers, add its SSH key to ~/.ssh/authorized_keys there:\n  ${key}`,
+      `To give Swarmdeck access to other servers, add this SSH key to ~/.ssh/authorized_keys on each server:\n  ${key}`,
     )
   return 0
 }

@@ -20,7 +20,7 @@ export type Log = (
   fields?: Readonly<Record<string, unknown>>,
 ) => void
 
-/** How long `App.close` may wait for canceled work to clean up. The host must not exit earlier. */
+/** Timeout for canceled work to clean up during `App.close`. The host must not exit earlier. */
 export const SHUTDOWN_TIMEOUT_MS = 60_000
 
 export interface AppDeps {

@@ -17,7 +17,7 @@ export interface FollowStatus {
   /** True if the cluster is temporarily unreachable. `detail` gives the reason. */
   readonly isUnreachable?: boolean
   /**
-   * How long this state may last without progress. Defaults to `STALL_TIMEOUT_MS`. Use Infinity if the `Follower`
+   * Timeout for making no progress in this state. Defaults to `STALL_TIMEOUT_MS`. Use Infinity if the `Follower`
    * enforces its own deadline.
    */
   readonly timeoutMs?: number

@@ -33,7 +33,7 @@ export interface ServiceSnapshot {
 const MAX_FAILURES_PER_SLOT = 3
 /** How long to wait for Docker to replace a failed task. */
 const ABANDONED_AFTER_MS = 15_000
-/** Tasks must keep running for at least this long, even if the monitor period is shorter. */
+/** Minimum time that tasks must stay running, even if the monitor period is shorter. */
 const MIN_STABLE_MS = 3000
 const MIN_STABLE_AFTER_FAILURE_MS = 10_000
 const MANUAL_ROLLBACK = /manually requested rollback/i
@@ -179,7 +179,7 @@ export class ServiceConvergence {
     )
     const perSlot = Map.groupBy(unresolvedFailures, getSlotKey)
     const maxSlotFailures = Math.max(0, ...[...perSlot.values()].map((tasks) => tasks.length))
-    if (maxSlotFailures >= MAX_FAILURES_PER_SLOT) return `Its tasks keep failing: ${why}`
+    if (maxSlotFailures >= MAX_FAILURES_PER_SLOT) return `The service’s tasks keep failing: ${why}`
     const waiting = snapshot.tasks.some((task) => task.phase === 'starting' || task.phase === 'pending')
     if (unresolvedFailures.length === 0 || waiting) this.#abandonedSince = null
     else this.#abandonedSince ??= snapshot.nowMs

@@ -56,7 +56,7 @@ export interface StepsSummary {
   describeState(): string
 }
 
-/** How long cleanup steps may continue after the operation is stopped. */
+/** Timeout for cleanup steps after the operation is stopped. */
 const CLEANUP_TIMEOUT_MS = 60_000
 const MAX_PARALLEL_STEPS = 8
 

@@ -5,7 +5,7 @@ const MINUTE_MS = 60_000
 
 /** The default limit for a wait without progress. */
 export const STALL_TIMEOUT_MS = 10 * MINUTE_MS
-/** Docker reports no progress while it pulls a task's image, so a pull gets this much extra time. */
+/** Extra time allowed for pulling a task's image, because Docker reports no progress during a pull. */
 export const PULL_ALLOWANCE_MS = 60 * MINUTE_MS
 /** Tasks may have a long stop grace period. */
 export const TASK_STOP_TIMEOUT_MS = 30 * MINUTE_MS

@@ -48,7 +48,7 @@ export interface ActionTools {
   readonly imageUses: ImageUses
   /** The in-process registry that delivers images over node connections. */
   imageRegistry(): Promise<ImageRegistry>
-  /** Finds the newest tag in the version range that `step` allows. Errors: `registry.refused`, `registry.unreachable`. */
+  /** Finds the newest tag within the allowed version range. Errors: `registry.refused`, `registry.unreachable`. */
   newestImage(
     image: string,
     step: 'patch' | 'minor',

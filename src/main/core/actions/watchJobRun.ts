@@ -84,7 +84,7 @@ export class JobRun {
     this.#abandonedSince = hasOpenTask || isGrowing ? null : (this.#abandonedSince ?? nowMs)
     if (last !== undefined) {
       const attempts = failures.filter((task) => getSlotKey(task) === getSlotKey(last)).length
-      const failure = `The job failed${attempts > 1 ? ` ${attempts} times, last` : ''}${describeExit(last, snapshot)}`
+      const failure = `The job failed${attempts > 1 ? ` ${attempts} times, most recently` : ''}${describeExit(last, snapshot)}`
       // When another task of a job completes, Docker replaces a failed task regardless of the restart policy.
       const isFinal = service.restart === 'none' && (done.size === 0 || !isJob(service))
       const graceMs = isFinal ? 0 : ABANDONED_AFTER_MS

@@ -68,7 +68,8 @@ function getRoleStatus(
   }
   if (manager?.reachability === 'reachable')
     return finalStatus('converged', `${hostname} is a reachable manager`)
-  if (state !== 'ready') return runningStatus(`${hostname} is ${state}; it becomes a manager once it is back`)
+  if (state !== 'ready')
+    return runningStatus(`${hostname} is ${state}; it becomes a manager once it is back online`)
   return runningStatus(
     manager === null
       ? `${hostname} is joining the managers`
@@ -88,7 +89,7 @@ function describeBlockedPromotion({ hostname, state, manager }: SwarmNode): stri
 }
 
 const describeSelfDemotion = (name: string): string =>
-  `${name} is a worker; this connection needs another manager`
+  `${name} is now a worker; connect to another manager to manage the swarm`
 const runningStatus = (detail: string): FollowStatus => ({
   state: 'running',
   progress: null,

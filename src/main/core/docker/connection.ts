@@ -239,7 +239,7 @@ export class EngineConnection {
       const finish = (answers: readonly string[] | null): void => {
         signal.removeEventListener('abort', giveUp)
         this.#answer = null
-        if (!signal.aborted) this.#reportStep('Checking the answers')
+        if (!signal.aborted) this.#reportStep('Verifying your login')
         resolve(answers)
       }
       const giveUp = (): void => finish(null)

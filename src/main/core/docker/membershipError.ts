@@ -75,7 +75,7 @@ function mapJoinError(error: unknown, managers: readonly string[]): AppError {
   if (/could not connect to prospective new cluster member/i.test(message)) {
     return new AppError('docker.unreachable', 'The managers cannot reach this server on 2377/tcp.', {
       ...cause,
-      hint: 'Open 2377/tcp on this server to the managers, or advertise an address that they can reach. The failed attempt left a node that is listed as down; remove it.',
+      hint: 'Open 2377/tcp on this server to the managers, or advertise an address that they can reach. Also remove the node entry left by the failed attempt, which is listed as down.',
     })
   }
   if (
@@ -131,7 +131,7 @@ function mapLeaveError(error: unknown): AppError {
   }
   if (/participating as a manager/i.test(message)) {
     return new AppError('swarm.quorumAtRisk', 'This node is a swarm manager.', {
-      hint: 'Demote it first, or force it to leave.',
+      hint: 'Demote this node first, or force this node to leave.',
       cause: error,
     })
   }

@@ -15,7 +15,7 @@ declare module 'node:http' {
 export type Dial = () => Duplex
 
 const QUEUE_CHECK_INTERVAL_MS = 200
-/** How long a request may wait for a free socket. */
+/** Timeout for a request that is waiting for a free socket. */
 const MAX_QUEUE_WAIT_MS = 8000
 /** The number of sockets reserved for API requests, which terminals cannot use. */
 const RESERVED_REQUEST_SOCKETS = 2

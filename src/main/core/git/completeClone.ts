@@ -54,7 +54,7 @@ function toSubmoduleError(
   return new AppError(isOtherServer ? 'git.failed' : code, `The submodule ${path} is missing: ${message}`, {
     field: 'url',
     hint: isOtherServer
-      ? `Read a repository on ${server} first and save your credentials for that server. Then read this repository again.`
+      ? `Save your credentials for ${server} by loading any repository from that server. Then load this repository again.`
       : hint,
     ...(details === undefined ? {} : { details }),
   })
@@ -125,7 +125,7 @@ async function fetchLargeFiles(url: string, git: Git): Promise<void> {
         : `${files} could not be fetched from Git LFS: ${error.message}`,
       {
         hint: isMissing
-          ? 'Install it on the computer that runs Swarmdeck, for example with apt install git-lfs or brew install git-lfs. Then read the repository again.'
+          ? 'Install git-lfs on the computer that runs Swarmdeck, for example with apt install git-lfs or brew install git-lfs. Then read the repository again.'
           : 'Check that your credentials have access to Git LFS and that the server still has the files: git lfs pull',
         ...(error.details === undefined ? {} : { details: error.details }),
       },

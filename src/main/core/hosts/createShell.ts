@@ -29,7 +29,7 @@ export type StartCommand = (
 ) => Promise<RunningCommand>
 
 const MAX_OUTPUT_CHARS = 1024 * 1024
-/** If a background process holds the output open after exit, stop waiting this long after the last output. */
+/** Idle timeout for output after the script exits, in case a background process keeps the stream open. */
 const OUTPUT_GRACE_MS = 3000
 
 /** @param login the user and host for error messages, for example `ops@10.20.0.12` */

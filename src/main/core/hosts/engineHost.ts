@@ -61,7 +61,7 @@ export class EngineHost implements Host {
       'host.noShell',
       `Docker at ${this.address} runs in a virtual machine or on another host.`,
       {
-        hint: 'This needs a shell on a Linux node, which Docker Desktop does not provide. For another VM or host, connect over SSH.',
+        hint: 'This action needs a shell on a Linux node, which Docker Desktop does not provide. For another VM or host, connect over SSH.',
       },
     )
   }

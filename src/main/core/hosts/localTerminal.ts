@@ -37,5 +37,5 @@ export async function openLocalTerminal(
 const createUnavailableError = (cause?: unknown): AppError =>
   new AppError('host.noShell', 'Swarmdeck cannot open a shell on this computer.', {
     cause,
-    hint: 'Use a terminal app on this computer, or connect to it over SSH.',
+    hint: 'Use a terminal app on this computer, or connect to this computer over SSH.',
   })

@@ -30,9 +30,9 @@ const MAX_DIAL_STDIO_SESSIONS = 3
 const SHORT_IDLE_TIMEOUT_MS = 60_000
 /** Reduced session limits, used if this SSH connection also carries the cluster's Docker API traffic. */
 const sharedSessionLimits = { scripts: 3, dialStdio: 1 }
-/** Terminals count toward the limit on concurrent scripts, but must leave this many slots free for scripts. */
+/** Slots reserved for scripts. Terminals share the limit on concurrent scripts but cannot use these slots. */
 const RESERVED_SCRIPT_SLOTS = 2
-/** How long builds, pulls and uploads survive while the host is not responding. */
+/** Grace period for builds, pulls and uploads while the host is not responding. */
 const TRANSFER_GRACE_MS = 60_000
 const POLL_INTERVAL_MS = 500
 

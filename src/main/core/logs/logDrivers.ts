@@ -80,11 +80,11 @@ export function findLogDriverProblem(
   const stackHint =
     service.stack === null
       ? ''
-      : ` Change it in the Compose file of stack ${service.stack} too, or the next deploy undoes it.`
+      : ` Make the same change in the Compose file of stack ${service.stack}, or the next deploy will revert it.`
   const switchDriver = shellLine([...update, '--log-driver', 'json-file', service.name])
   if (name === 'none') {
     return {
-      text: `The log driver of ${service.name} is none, so Docker keeps no logs. Switch to json-file to read them here; this restarts the tasks.${stackHint}`,
+      text: `The log driver of ${service.name} is “none”, so Docker keeps no logs. Switch to json-file to read logs here; this restarts the tasks.${stackHint}`,
       command: switchDriver,
     }
   }
@@ -104,7 +104,7 @@ export function findLogDriverProblem(
   const old = nodes.find((node) => node.engineVersion !== '' && !supportsDualLogging(node.engineVersion))
   if (old === undefined) return null
   return {
-    text: `Docker sends the logs of ${service.name} to ${name}, and version ${old.engineVersion} on ${old.hostname} keeps no copy. Update Docker there to 20.10 or later, or switch to json-file to read them here; this restarts the tasks.${stackHint}`,
+    text: `Docker sends the logs of ${service.name} to ${name}, and version ${old.engineVersion} on ${old.hostname} keeps no copy. To read the logs here, update Docker on that node to 20.10 or later, or switch to json-file; this restarts the tasks.${stackHint}`,
     command: switchDriver,
   }
 }

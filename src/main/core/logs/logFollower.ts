@@ -24,7 +24,7 @@ import { pause } from '../../../shared/util/pause.ts'
 
 const TASK_POLL_INTERVAL_MS = 2_000
 const SILENCE_THRESHOLD_MS = 30_000
-/** Node clocks differ, so a reopened stream starts this much earlier and duplicates are dropped. */
+/** Overlap when a stream is reopened, to allow for clock differences between nodes. Duplicates are dropped. */
 const CLOCK_SKEW_MS = 5_000
 /**
  * Docker finds the last n lines quickly, but scans the whole file to find a timestamp. A stream that reopens after a

@@ -22,7 +22,7 @@ export interface HistoryRequest {
 const MAX_SORTED_LINES = 200_000
 /** A dial-stdio connection has few channels, and other requests need some of them. */
 const MAX_CONCURRENT_READS = 6
-/** A node counts as unreachable after this long without data. Large reads use the longer timeout below. */
+/** Idle timeout after which a node counts as unreachable. Large reads use the longer timeout below. */
 const IDLE_TIMEOUT_MS = 10_000
 const LONG_IDLE_TIMEOUT_MS = 60_000
 const RECONNECT_TIMEOUT_MS = 15_000

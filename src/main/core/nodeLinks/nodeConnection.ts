@@ -200,7 +200,7 @@ export class NodeConnection {
     return new Promise((resolve) => {
       const answer = (answers: readonly string[] | null): void => {
         this.#question = null
-        if (this.#state.state === 'asking') this.#setState({ state: 'testing', step: 'Checking the answers' })
+        if (this.#state.state === 'asking') this.#setState({ state: 'testing', step: 'Verifying your login' })
         resolve(answers)
       }
       this.#question = { askId, answer }

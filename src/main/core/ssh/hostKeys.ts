@@ -157,7 +157,7 @@ export function getHostKeyError(
         ...(gate === null
           ? {}
           : {
-              hint: `Find out why the key changed before you remove the old line. If that line belongs to another server with the same private address, replace its first field with ${name},${toJumpScopedName(name, 'ITS-JUMP-HOST')} instead.`,
+              hint: `Find out why the key changed before you remove the old line from known_hosts. If that line belongs to another server with the same private address, replace its first field with ${name},${toJumpScopedName(name, 'ITS-JUMP-HOST')} instead.`,
             }),
       },
     )

@@ -41,7 +41,7 @@ const refused = (reason: string, hint: string): UnsupportedKey => ({
 
 const basicLimitsReason = 'Swarm supports only basic CPU, memory and process limits.'
 const daemonSettingHint =
-  'Set it in the Docker daemon on the nodes that need it, and place the service on those nodes.'
+  'Set this option in the Docker daemon on the nodes that need it, and place the service on those nodes.'
 
 export const serviceKeySupport: Readonly<Record<string, KeySupport>> = {
   annotations: dropped('Swarm does not support annotations.', 'Use container or service labels instead.'),
@@ -103,7 +103,7 @@ export const serviceKeySupport: Readonly<Record<string, KeySupport>> = {
   ),
   group_add: refused(
     'Stack files do not support additional groups.',
-    'Add the user to the groups in the image, or set user: UID:GID.',
+    'Add the user to the groups in the image, or set “user: UID:GID”.',
   ),
   healthcheck: 'kept',
   hostname: 'kept',
@@ -166,13 +166,13 @@ export const serviceKeySupport: Readonly<Record<string, KeySupport>> = {
   restart: 'rule',
   runtime: refused(
     'Stack files cannot select a runtime.',
-    'Set it as the default runtime in daemon.json on some nodes, and place the service on those nodes.',
+    'Make this runtime the default in daemon.json on some nodes, and place the service on those nodes.',
   ),
   scale: 'rule',
   secrets: 'kept',
   security_opt: warned(
     'Swarm ignores security options.',
-    'Set them in daemon.json on the nodes (seccomp profile, no-new-privileges).',
+    'Set the options in daemon.json on the nodes (seccomp profile, no-new-privileges).',
   ),
   shm_size: 'rule',
   stdin_open: 'kept',
@@ -188,7 +188,7 @@ export const serviceKeySupport: Readonly<Record<string, KeySupport>> = {
   userns_mode: warned('Tasks use the Docker daemon’s user namespace setting.', daemonSettingHint),
   uts: refused(
     'Each Swarm task has its own hostname.',
-    'Set hostname instead, for example hostname: "{{.Node.Hostname}}".',
+    'Set hostname instead, for example “hostname: "{{.Node.Hostname}}"”.',
   ),
   volume_driver: 'rule',
   volumes: 'rule',

@@ -87,7 +87,7 @@ function rejectDuplicateTargets(
     context.report(
       ['services', service.name, `${kind}s`, index],
       `The service ${service.name} has two ${kind}s at ${targetName(use)}: ${uses[first]?.source ?? ''} and ${use.source}.`,
-      'Change the target of one of them, or remove it.',
+      'Change one of the targets, or remove one of the entries.',
     )
   }
 }
@@ -151,7 +151,7 @@ function nameOf(
   context.report(
     ['services', service.name, ...path],
     `The service ${service.name} uses the ${kind} ${key}, which the file does not declare.`,
-    `Declare ${key} under ${kind}s, with a file or with external: true.`,
+    `Declare ${key} under ${kind}s, with either a file or “external: true”.`,
   )
   return null
 }

@@ -105,7 +105,7 @@ function healthcheckOf(context: ConvertContext, service: ComposeService): Json |
       context.report(
         ['services', service.name, 'healthcheck'],
         `The health check of ${service.name} has a test but is disabled.`,
-        'Remove either test or disable.',
+        'Remove either the test key or the disable key.',
       )
     }
     return { Test: ['NONE'] }
@@ -227,7 +227,7 @@ function problemOf({ file }: ConvertContext, mount: ComposeMount): readonly [str
   if (named && file.volumes[source] === undefined) {
     return [
       `uses the volume ${source}, which the file does not declare.`,
-      `Declare ${source} under volumes, with external: true if it exists already.`,
+      `Declare ${source} under volumes, with “external: true” if it exists already.`,
     ]
   }
   return null

@@ -84,7 +84,7 @@ function exportObject(
   }
   if (kind === 'secrets') {
     context.notes.push(
-      `The value of the secret ${name} cannot be read back, so it is declared as external. Create it before you deploy if it does not exist.`,
+      `The value of the secret ${name} cannot be read back, so it is declared as external. If the secret does not exist, create it before you deploy.`,
     )
     return external
   }

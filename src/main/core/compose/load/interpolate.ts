@@ -147,7 +147,7 @@ function castLeaf(leaf: Leaf, text: string, path: Path, problems: Problems): Lea
     'variableType',
     path,
     leaf.span,
-    `${pathEnd(path)} becomes “${truncate(text)}”, which is not ${joinWithOr(types.map((type) => typeLabels[type]))}.`,
+    `${pathEnd(path)} expands to “${truncate(text)}”, which is not ${joinWithOr(types.map((type) => typeLabels[type]))}.`,
     'Change the variable’s value.',
   )
   return { ...leaf, value: null, shown: '', type: 'unknown' }

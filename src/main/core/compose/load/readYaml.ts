@@ -49,7 +49,7 @@ export function readYaml(source: SourceText, problems: Problems): MapTree | null
       [],
       source.place(0, 0),
       empty ? 'The file is empty.' : 'The file must be a mapping of keys to values.',
-      'Start the file with services: and define a service below it.',
+      'Start the file with “services:” and define a service below it.',
     )
   }
   return null

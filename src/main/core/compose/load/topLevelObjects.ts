@@ -36,7 +36,7 @@ function readNameAndExternal(
         path,
         span,
         `The ${kind} ${name} has two names: ${explicitName} and ${externalName}.`,
-        'Keep name, and set external: true.',
+        'Keep the name key, and set “external: true”.',
       )
     } else {
       reader.problems.note(
@@ -44,7 +44,7 @@ function readNameAndExternal(
         path,
         span,
         'external.name is deprecated.',
-        `Use name: ${externalName} and external: true.`,
+        `Use “name: ${externalName}” and “external: true” instead.`,
       )
     }
   }
@@ -170,7 +170,7 @@ export const fileObjectsOf = (
         path,
         tree.span,
         `The ${kind} ${name} has no content.`,
-        'Set file, or set external: true if it already exists in the swarm.',
+        'Set the file key, or set “external: true” if the object already exists in the swarm.',
       )
       return object
     }
@@ -182,7 +182,7 @@ export const fileObjectsOf = (
         [...path, 'file'],
         fileTree?.span ?? null,
         `The file ${file} was not found.`,
-        `${files.missingFileHint(file)}, or set external: true if the ${kind} already exists in the swarm.`,
+        `${files.missingFileHint(file)}, or set “external: true” if the ${kind} already exists in the swarm.`,
       )
       return { ...object, file }
     }

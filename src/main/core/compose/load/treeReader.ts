@@ -180,8 +180,8 @@ export class TreeReader {
         'merge',
         [],
         span,
-        '<< takes a mapping, or a list of mappings.',
-        'Use an alias of a mapping, such as <<: *name.',
+        'The merge key (<<) takes a mapping, or a list of mappings.',
+        'Use an alias of a mapping, such as “<<: *name”.',
       )
     }
     return maps

@@ -111,7 +111,7 @@ export function readEnvFile(
         [],
         place,
         'This line is not in KEY=value format.',
-        'Add a name, = and a value. Quote values that contain spaces.',
+        'Write the line as KEY=value. Quote values that contain spaces.',
       )
     }
   }

@@ -1,13 +1,13 @@
 // Hints for Compose keys that are not allowed in a stack file.
 
 const topLevelHints: Readonly<Record<string, string>> = {
-  name: 'Remove it. The stack’s name is set when you deploy.',
-  include: 'List all files to merge instead.',
-  models: 'Remove it. Swarm does not support models.',
+  name: 'Remove this key. The stack’s name is set when you deploy.',
+  include: 'Instead of using include, add each file to the stack’s list of files to merge.',
+  models: 'Remove this key. Swarm does not support models.',
 }
 
 const limits = 'Use deploy.resources instead.'
-const notInSwarm = 'Remove it. Swarm has no equivalent.'
+const notInSwarm = 'Remove this key. Swarm has no equivalent.'
 
 const serviceHints: Readonly<Record<string, string>> = {
   annotations: notInSwarm,
@@ -22,7 +22,7 @@ const serviceHints: Readonly<Record<string, string>> = {
   cpu_rt_runtime: limits,
   cpu_shares: limits,
   cpus: 'Use deploy.resources.limits.cpus instead.',
-  cpuset: 'Swarm cannot pin CPU cores. Remove it, or use deploy.resources.',
+  cpuset: 'Swarm cannot pin CPU cores. Remove this key, or use deploy.resources.',
   develop: notInSwarm,
   device_cgroup_rules: notInSwarm,
   dns_opt: notInSwarm,
@@ -40,12 +40,12 @@ const serviceHints: Readonly<Record<string, string>> = {
   net: 'Use networks instead.',
   oom_kill_disable: notInSwarm,
   pids_limit: 'Use deploy.resources.limits.pids instead.',
-  platform: 'Use a constraint such as node.platform.arch == x86_64 under deploy.placement.',
+  platform: 'Use a constraint such as “node.platform.arch == x86_64” under deploy.placement.',
   post_start: notInSwarm,
   pre_stop: notInSwarm,
   profiles: 'Adapt the file to Swarm and choose which profiles to include.',
   provider: notInSwarm,
-  pull_policy: 'Remove it. Nodes pull missing images automatically.',
+  pull_policy: 'Remove this key. Nodes pull missing images automatically.',
   runtime: notInSwarm,
   scale: 'Use deploy.replicas instead.',
   storage_opt: notInSwarm,
@@ -56,7 +56,7 @@ const serviceHints: Readonly<Record<string, string>> = {
 }
 
 const nestedHints: Readonly<Record<string, Readonly<Record<string, string>>>> = {
-  deploy: { pids: 'Move it under deploy.resources.limits.' },
+  deploy: { pids: 'Move this key under deploy.resources.limits.' },
   reservations: { devices: 'Use generic_resources instead. Swarm cannot pass devices to tasks.' },
   ipam: { options: notInSwarm },
   'ipam.config': { gateway: notInSwarm, ip_range: notInSwarm, aux_addresses: notInSwarm },
@@ -70,13 +70,13 @@ const nestedHints: Readonly<Record<string, Readonly<Record<string, string>>>> = 
     interface_name: notInSwarm,
   },
   port: {
-    host_ip: 'Remove it. Swarm publishes ports on all addresses of a node.',
+    host_ip: 'Remove this key. Swarm publishes ports on all addresses of a node.',
     name: notInSwarm,
     app_protocol: notInSwarm,
   },
   object: {
-    environment: 'Use file or external: true instead.',
-    content: 'Move the content to a file and set file to its path.',
+    environment: 'Use the file key or “external: true” instead.',
+    content: 'Move the content to a file, and set the file key to that file’s path.',
   },
 }
 
@@ -94,7 +94,7 @@ export function composeOnlySyntaxHint(
   if (path[2] === 'depends_on' && path.length === 3)
     return 'Use a list of names. Swarm does not wait for dependencies, regardless of the condition.'
   if (path[2] === 'env_file') return 'List only the file paths.'
-  if (path[2] === 'devices') return 'Remove it. Swarm cannot pass devices to tasks.'
+  if (path[2] === 'devices') return 'Remove this key. Swarm cannot pass devices to tasks.'
   return null
 }
 

@@ -101,7 +101,7 @@ function* checkDeploy({ name, deploy = {}, ports = [] }: ComposeService): Genera
     yield [
       ['deploy', 'endpoint_mode'],
       `Swarm will reject ${name}: with dnsrr, ports can be published only in host mode.`,
-      'Use the long port syntax with mode: host, or remove endpoint_mode.',
+      'Use the long port syntax with “mode: host”, or remove endpoint_mode.',
     ]
   }
   if (update !== undefined && deploy.mode?.endsWith('-job') === true) {
@@ -143,7 +143,7 @@ function* checkDeploy({ name, deploy = {}, ports = [] }: ComposeService): Genera
     yield [
       ['deploy', 'placement', 'constraints', index],
       `“${text}” is not a valid placement constraint.`,
-      'Use a format such as node.labels.disk == ssd, without quotes around the value.',
+      'Use a format such as “node.labels.disk == ssd”, without quotes around the value.',
     ]
   }
 }

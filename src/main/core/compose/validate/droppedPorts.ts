@@ -20,8 +20,8 @@ export function warnAboutDroppedPorts(
         'portLost',
         path,
         spanAt(path),
-        `The port ${lost} of ${name} is dropped. Merging keeps only the last entry for each published port, and the last entry without one.`,
-        'docker stack deploy drops it too. Define the service in a single file to keep all its ports.',
+        `The port ${lost} of ${name} is dropped. When files are merged, only the last entry for each published port is kept. Of the entries with no published port, only the last is kept.`,
+        'docker stack deploy also drops this port. Define the service in a single file to keep all its ports.',
       )
     }
   }

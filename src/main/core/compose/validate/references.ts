@@ -14,7 +14,7 @@ export function checkReferences(
     const suggestion = findClosest(name, known)
     const hint =
       suggestion === null
-        ? `Declare ${name} under ${kind}s, with external: true if it exists already.`
+        ? `Declare ${name} under ${kind}s, with “external: true” if it exists already.`
         : `Did you mean ${suggestion}?`
     problems.error('undefined', path, spanAt(path), `There is no ${kind} ${name} in this file.`, hint)
   }
@@ -28,7 +28,7 @@ export function checkReferences(
         `The service ${service.name} has no image.`,
         service.ignored.includes('build')
           ? 'Adapt the file to build the image on a node and push it to a registry.'
-          : 'Set image. Swarm does not build images.',
+          : 'Set the image key. Swarm does not build images.',
       )
     }
     const networks = Object.keys(file.networks)

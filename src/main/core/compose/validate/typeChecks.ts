@@ -90,11 +90,11 @@ export function hintFor(tree: Tree, shape: Shape, path: Path): string {
       return 'Put each entry on its own line, starting with a dash.'
   }
   if (tree.kind === 'list' && matchesShape({ kind: 'map', entries: new Map(), span: tree.span }, shape))
-    return 'Use key: value lines without dashes.'
+    return 'Use “key: value” lines without dashes.'
   if (tree.kind === 'map' && matchesShape({ kind: 'list', items: [], span: tree.span }, shape))
     return 'Begin each entry with a dash.'
   if (types.length > 0) return `Use ${joinWithOr(types.map((type) => typeLabels[type]))}.`
-  return 'Add key: value lines below it, indented by two spaces.'
+  return 'Add “key: value” lines below this key, indented by two spaces.'
 }
 
 const isDuration = (shape: Shape): boolean => shape.kind === 'scalar' && shape.format === 'duration'

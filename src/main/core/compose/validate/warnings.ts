@@ -45,7 +45,9 @@ export function warnAboutIgnoredKeys(tree: MapTree, problems: Problems): void {
         'ignored',
         ['services', name, 'restart'],
         restart.keySpan,
-        policy ? `restart of ${name} is ignored.` : `restart of ${name} becomes a restart policy.`,
+        policy
+          ? `The restart setting of ${name} is ignored.`
+          : `The restart setting of ${name} becomes a restart policy.`,
         policy
           ? 'deploy.restart_policy takes precedence.'
           : 'Use deploy.restart_policy instead, which has more options.',

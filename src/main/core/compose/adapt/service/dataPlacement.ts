@@ -85,7 +85,7 @@ function pin({ context, volumes }: VolumeUser, group: Group, index: number): voi
       others.length === 0
         ? `Each node stores ${volumesLabel} separately. A task that moves to another node would start without its data.`
         : `The service shares ${volumesLabel} with ${others.join(', ')}. On different nodes they would not see the same files.`,
-    hint: 'Put the volume on a share instead if the service must be able to move.',
+    hint: 'If the service must be able to move between nodes, put the volume on a network share instead.',
     ...(nodes.length === 0
       ? { text: group.hostname ?? '', on: group.hostname !== null || hasEnteredNode(context) }
       : {

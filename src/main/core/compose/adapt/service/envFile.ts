@@ -69,7 +69,7 @@ function values(context: RuleContext): void {
     effect: 'changed',
     title: `${copies.map(({ original }) => original).join(', ')} becomes ${copies.map(({ written }) => written).join(', ')}, with the values as Compose would read them`,
     reason: `Swarm reads each line literally. Quotes and comments would become part of the value, and variables would not be substituted.${multilineNames === '' ? '' : ` ${multilineWarning}`}`,
-    hint: `Make any future changes in the copy too.${unresolved.length === 0 ? '' : ` Values that use stack variables move to environment: ${unresolved.map(([name]) => name).join(', ')}.`}`,
+    hint: `Make any future changes in the copy too.${unresolved.length === 0 ? '' : ` Values that use stack variables move to the environment section: ${unresolved.map(([name]) => name).join(', ')}.`}`,
   })
   if (!on) return
   for (const { item, written, path, text } of copies) {
@@ -137,7 +137,7 @@ function warnMultiline(context: RuleContext, message: string): void {
     severity: 'warning',
     code: 'adapt.envFileLines',
     message,
-    hint: 'Use a secret, or set the value under environment.',
+    hint: 'Use a secret, or set the value in the service’s environment section.',
     path: `${context.path}.env_file`,
     place: context.file.place(pairOf(context.node, 'env_file')?.key),
   })

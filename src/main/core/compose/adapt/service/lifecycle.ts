@@ -83,7 +83,7 @@ function adaptRestart(context: RuleContext): void {
     effect: 'changed',
     title: isAlreadySet
       ? 'restart is removed: deploy.restart_policy is already set'
-      : `restart ${value} becomes the restart policy ${policy.condition}${policy.attempts === null ? '' : `, at most ${policy.attempts} times`}`,
+      : `“restart: ${value}” becomes the restart policy ${policy.condition}${policy.attempts === null ? '' : `, at most ${policy.attempts} times`}`,
     reason:
       value === 'unless-stopped'
         ? 'Swarm uses deploy.restart_policy instead. A service scaled to 0 stays stopped.'
@@ -131,7 +131,7 @@ export function proposeRestartPolicy(context: RuleContext): void {
         ? 'The service runs once: the restart policy becomes on-failure'
         : 'The service is restarted whenever it exits',
     reason: isOneOff
-      ? 'Other services wait for it to complete. By default, Swarm would restart it indefinitely.'
+      ? 'Other services wait for this service to complete. By default, Swarm would restart it indefinitely.'
       : 'The service has no restart setting. Compose would leave it stopped, but Swarm restarts it by default.',
     switchable: false,
     ways: [
@@ -171,7 +171,7 @@ function adaptScale(context: RuleContext): void {
     effect: 'changed',
     title: isAlreadySet
       ? 'scale is removed: deploy.replicas is already set'
-      : `scale ${count} becomes deploy.replicas`,
+      : `“scale: ${count}” becomes deploy.replicas`,
     reason: 'Swarm uses deploy.replicas instead.',
     switchable: false,
   })

@@ -120,7 +120,7 @@ function adaptVolumeDriver(context: RuleContext): void {
   context.propose({
     key: 'volume_driver',
     effect: 'changed',
-    title: `volume_driver ${driver} becomes the driver of its volumes`,
+    title: `“volume_driver: ${driver}” becomes the driver of the service’s volumes`,
     reason: 'In a stack file, the driver is set on each volume.',
     switchable: false,
   })
@@ -154,7 +154,8 @@ function adaptDockerSocket(context: RuleContext): void {
     idSuffix: 'deploy.placement',
     effect: 'changed',
     title: 'The service is placed on managers because it uses the Docker socket',
-    reason: 'It mounts docker.sock, and only managers can provide information about services and nodes.',
+    reason:
+      'The service mounts docker.sock, and only managers can provide information about services and nodes.',
     hint: 'If this is an agent that should run on every node, set deploy.mode to global. The constraint is then omitted.',
     at: item,
   })
@@ -173,7 +174,7 @@ function reportGlobalSocket(context: RuleContext, item: unknown): void {
     severity: 'note',
     code: 'adapt.socketOnEveryNode',
     message: `${context.service ?? ''} mounts docker.sock and runs on every node (global mode). Only managers can provide information about services and nodes.`,
-    hint: 'If the service needs that information, add the constraint node.role == manager under deploy.placement.',
+    hint: 'If the service needs that information, add the constraint “node.role == manager” under deploy.placement.',
     path: `${context.path}.volumes`,
     place: context.file.place(item),
   })
@@ -194,7 +195,7 @@ function adaptShmSize(context: RuleContext): void {
   const { on } = context.propose({
     key: 'shm_size',
     effect: bytes === null ? 'dropped' : 'changed',
-    title: bytes === null ? 'shm_size is dropped' : `shm_size ${given} becomes a tmpfs mount at /dev/shm`,
+    title: bytes === null ? 'shm_size is dropped' : `“shm_size: ${given}” becomes a tmpfs mount at /dev/shm`,
     reason: 'Swarm does not support shm_size, but a tmpfs mount of the same size has the same effect.',
   })
   if (!on) return

@@ -105,8 +105,8 @@ function adaptNetworkMode(context: RuleContext): void {
       effect: 'asked',
       title: (choice) =>
         choice.way === 'overlay'
-          ? `network_mode ${mode} is removed: the service joins the stack’s network`
-          : `network_mode ${mode} becomes the node’s ${mode} network`,
+          ? `“network_mode: ${mode}” is removed: the service joins the stack’s network`
+          : `“network_mode: ${mode}” becomes the node’s ${mode} network`,
       reason:
         'Stacks use networks instead of network_mode. A node’s built-in networks are declared as external.',
       hint:
@@ -131,7 +131,7 @@ function adaptNetworkMode(context: RuleContext): void {
       const ports = context.propose({
         key: 'ports',
         effect: 'dropped',
-        title: 'ports is removed: all ports are already open on the host network',
+        title: 'The ports key is removed: all ports are already open on the host network',
         reason: 'A service on the host network does not publish ports.',
         switchable: false,
       })
@@ -147,8 +147,8 @@ function adaptNetworkMode(context: RuleContext): void {
     effect: other === null ? 'dropped' : 'refused',
     title:
       other === null
-        ? `network_mode ${mode} is dropped`
-        : `network_mode ${mode} is not supported in Swarm and is removed`,
+        ? `“network_mode: ${mode}” is dropped`
+        : `“network_mode: ${mode}” is not supported in Swarm and is removed`,
     reason:
       other === null
         ? 'Services join the stack’s overlay network by default.'
@@ -202,7 +202,7 @@ function adaptVpnClient(context: RuleContext, key: string, vpn: string): void {
     idSuffix: 'ports.moved',
     effect: 'changed',
     title: `The ports of ${vpn} move to this service: ${ports.items.map((item) => textOf(item) ?? textIn(isMap(item) ? item : null, 'published') ?? '').join(', ')}`,
-    reason: `${vpn} published them on behalf of this service.`,
+    reason: `${vpn} published these ports on behalf of this service.`,
   })
   if (!moved.on) return
   dropKey(owner.node, 'ports')
@@ -222,7 +222,8 @@ function adaptLinks(context: RuleContext): void {
     const { on } = context.propose({
       key,
       effect: renamed.length > 0 ? 'changed' : 'dropped',
-      title: renamed.length > 0 ? `links becomes network aliases: ${names.join(', ')}` : `${key} is dropped`,
+      title:
+        renamed.length > 0 ? `The links become network aliases: ${names.join(', ')}` : `${key} is dropped`,
       reason:
         key === 'links'
           ? 'Services on the same network can reach each other by name.'
@@ -230,7 +231,7 @@ function adaptLinks(context: RuleContext): void {
       hint:
         key === 'links'
           ? ''
-          : 'Connect both to an external, attachable network and use the container’s name.',
+          : 'Connect the service and the container to an external, attachable network and use the container’s name.',
     })
     if (!on) continue
     dropKey(node, key)

@@ -74,7 +74,7 @@ function adaptCpuQuota(context: RuleContext): void {
     title:
       cpus === null || existing !== null
         ? `${key} is dropped`
-        : `cpu_quota becomes deploy.resources.limits.cpus ${cpus}`,
+        : `cpu_quota becomes “cpus: ${cpus}” under deploy.resources.limits`,
     reason: 'Swarm reads limits only from deploy.resources.',
     hint: cpus === null ? 'Set deploy.resources.limits.cpus.' : '',
     switchable: false,
@@ -106,7 +106,7 @@ function quoteResourceValues(context: RuleContext): void {
         key: 'deploy',
         idSuffix: `deploy.resources.${section}.${key}`,
         effect: 'changed',
-        title: `${key} ${textOf(value) ?? ''} is written as a string`,
+        title: `The ${key} value ${textOf(value) ?? ''} is written as a string`,
         reason: 'Stack files require a quoted string here.',
         switchable: false,
         at: value,
@@ -125,7 +125,7 @@ function dropDevices(context: RuleContext): void {
       key: 'deploy',
       idSuffix: `deploy.resources.${section}.devices`,
       effect: 'refused',
-      title: `devices in deploy.resources.${section} is not supported in Swarm and is removed`,
+      title: `The devices key in deploy.resources.${section} is not supported in Swarm and is removed`,
       reason: 'Swarm assigns devices as generic resources, which the nodes must advertise.',
       hint: isGpu
         ? 'List the GPUs under node-generic-resources in daemon.json on the nodes, and reserve them with generic_resources.'

@@ -114,7 +114,7 @@ function adaptPlatform(context: RuleContext): void {
   context.propose({
     key: 'platform',
     effect: isKnown ? 'changed' : 'dropped',
-    title: isKnown ? `platform ${value} becomes a placement constraint` : 'platform is dropped',
+    title: isKnown ? `“platform: ${value}” becomes a placement constraint` : 'platform is dropped',
     reason: 'In Swarm, the platform depends on the node that runs the task.',
     switchable: false,
   })
@@ -147,7 +147,7 @@ function inlineLabelFile(context: RuleContext): void {
         severity: 'warning',
         code: 'adapt.labelFileMissing',
         message: `The label file ${path} for ${context.service ?? ''} was not found, so its labels are omitted.`,
-        hint: 'Add it to the stack’s files and adapt again.',
+        hint: 'Add the label file to the stack’s files, then adapt the stack again.',
         path: context.path,
         place: context.file.place(node),
       })
@@ -226,7 +226,7 @@ function adaptTraefikProvider(context: RuleContext): void {
     idSuffix: 'command.provider',
     effect: 'changed',
     title: isBeforeV3
-      ? 'The proxy gets --providers.docker.swarmMode=true'
+      ? '--providers.docker.swarmMode=true is added to the proxy’s command'
       : 'The proxy’s provider changes from docker to swarm',
     reason: 'The single-host Docker provider cannot discover Swarm services.',
     at: isScalar(command) || isSeq(command) ? command : undefined,

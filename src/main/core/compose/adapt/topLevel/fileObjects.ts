@@ -29,7 +29,7 @@ function content(context: RuleContext, kind: 'secrets' | 'configs', name: string
   context.propose({
     key: 'content',
     effect: 'changed',
-    title: `content becomes the file ${path}`,
+    title: `The inline content moves to the file ${path}`,
     reason: 'A stack reads configs from files.',
     hint: [
       ...(filled.size === 0
@@ -38,7 +38,7 @@ function content(context: RuleContext, kind: 'secrets' | 'configs', name: string
       ...(unresolved.size === 0
         ? []
         : [
-            `Not replaced: ${[...unresolved].join(', ')}. The value is not set or may be a secret from the stack’s variables. Enter it in the file manually.`,
+            `These variables were not substituted: ${[...unresolved].join(', ')}. The value is not set or may be a secret from the stack’s variables. Enter it in the file manually.`,
           ]),
     ].join(' '),
     switchable: false,

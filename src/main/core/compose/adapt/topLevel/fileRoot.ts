@@ -31,7 +31,7 @@ export function adaptName(context: RuleContext): void {
   context.propose({
     key: 'name',
     effect: 'dropped',
-    title: `name ${name} is dropped: the stack is called ${context.stack.stack}`,
+    title: `“name: ${name}” is dropped: the stack is called ${context.stack.stack}`,
     reason: 'A stack gets its name when it is deployed.',
     switchable: false,
   })

@@ -115,7 +115,7 @@ function warnMissingEnvFiles(
     severity: 'warning',
     code: 'adapt.includedEnvMissing',
     message: `${paths.join(', ')} ${paths.length === 1 ? 'uses' : 'use'} variables from ${missing.join(', ')}, which could not be found.`,
-    hint: 'Add it to the stack’s files and adapt again, or set the variables on the stack.',
+    hint: 'Add the missing env files and adapt the stack again, or set the variables on the stack.',
     path: 'include',
     place: file.place(pairOf(node, 'include')?.key),
   })
@@ -133,8 +133,8 @@ export function adaptInclude(context: RuleContext): void {
     effect: missing.length === 0 ? 'changed' : 'refused',
     title:
       missing.length === 0
-        ? `include becomes ${paths.length === 1 ? 'a file that is' : `${paths.length} files that are`} merged: ${paths.join(', ')}`
-        : `include is removed: ${missing.join(', ')} ${missing.length === 1 ? 'was' : 'were'} not found`,
+        ? `The include section becomes ${paths.length === 1 ? 'a file that is' : `${paths.length} files that are`} merged: ${paths.join(', ')}`
+        : `The include section is removed: ${missing.join(', ')} ${missing.length === 1 ? 'was' : 'were'} not found`,
     reason: 'Stack files do not support include, but several files can be merged.',
     hint: missing.length > 0 ? 'Add the missing files to the stack and adapt again.' : '',
     switchable: false,

@@ -49,7 +49,7 @@ function dropBridgeOptions(context: RuleContext): void {
     key: 'driver_opts',
     effect: 'dropped',
     title: 'Bridge options in driver_opts are dropped',
-    reason: 'They refer to a network device on a single host.',
+    reason: 'These options refer to a network device on a single host.',
   })
   if (!on) return
   options.items = kept
@@ -69,7 +69,7 @@ function adaptIpam(context: RuleContext): void {
   context.propose({
     key: 'ipam',
     effect: 'dropped',
-    title: `${[...new Set(unsupported)].join(', ')} of ipam ${unsupported.length === 1 ? 'is' : 'are'} dropped`,
+    title: `${[...new Set(unsupported)].join(', ')} in the ipam section ${unsupported.length === 1 ? 'is' : 'are'} dropped`,
     reason: 'Stack files can set only the subnets. Swarm assigns the addresses.',
     switchable: false,
   })

@@ -42,7 +42,7 @@ export function adaptVolume(context: RuleContext, name: string): void {
         ? 'Enter the server and path, such as nas.example.com:/export/data.'
         : choice.way === 'cifs'
           ? 'Enter the share, such as //nas.example.com/data for guest access, or //user@nas.example.com/data with the password in the variable SHARE_PASSWORD.'
-          : 'Pin the services that use it to one node (deploy.placement.constraints). Otherwise, they lose access to their data when they move.'
+          : 'Pin the services that use this volume to one node (deploy.placement.constraints). Otherwise, they lose access to their data when they move.'
     },
     ways: [
       { id: 'local', label: 'A volume on each node' },
