@@ -30,7 +30,7 @@ test(
     await expect(panel).toContainText('postgresql://app:••••••@shop-web-postgres:5432/app', {
       timeout: 60_000,
     })
-    await expect(panel).toContainText('No rule backs up shop-web-postgres')
+    await expect(panel).toContainText('shop-web-postgres has no backup rule')
     await expect(screen.main.getByRole('region', { name: 'Settings' })).toContainText('DATABASE_URL••••••')
     await panel.getByRole('link', { name: 'shop-web-postgres' }).click()
     await screen.button('Change image').click()

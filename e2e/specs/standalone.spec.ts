@@ -55,7 +55,7 @@ test(
     expect(swarmdeck.log()).not.toContain('secret-of-the-shop')
 
     await projects.takeDown('shop')
-    await projects.dialog.getByLabel('Remove its volumes too').check()
+    await projects.dialog.getByLabel('Also remove the project’s volumes').check()
     await projects.dialog.getByRole('textbox', { name: 'Type shop to confirm' }).fill('shop')
     await projects.confirm('Take shop down')
     await expect(projects.panel).toContainText('No projects yet.', longTimeout)

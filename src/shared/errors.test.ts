@@ -28,7 +28,7 @@ it('reports the field of the first issue and lists all issues', () => {
   expect(error).toMatchObject({ code: 'input.invalid', field: 'ports.0.target', message: 'Enter a port.' })
   expect(error.details?.['issues']).toEqual([
     { field: 'ports.0.target', message: 'Enter a port.' },
-    { field: 'labels.a b', message: 'A key cannot contain spaces or =.' },
+    { field: 'labels.a b', message: 'A key cannot contain spaces or “=”.' },
   ])
 })
 

@@ -56,7 +56,7 @@ test(
     await screen.dialog.getByRole('textbox', { name: 'Folder' }).fill(folder)
     await screen.dialog.getByRole('button', { name: 'Add destination' }).click()
     await screen.dialog.getByRole('combobox', { name: /while/i }).click()
-    await screen.page.getByRole('option', { name: 'Stop the services that write' }).click()
+    await screen.page.getByRole('option', { name: 'Stop services that write to the volumes' }).click()
     await screen.dialog.getByRole('button', { name: /back up/i }).click()
     await stalled
     expect(await replicas()).toBe('0/0')

@@ -68,7 +68,7 @@ test(
         webContents.getAllWebContents()[0]?.loadURL('data:text/html,foreign'),
       )
       await page.evaluate(`swarmdeckWire.send('id', '{"v":1,"kind":"call","id":1,"method":"app.info"}')`)
-      await expect.poll(() => desktop.log()).toContain('Refused an IPC frame from a foreign sender')
+      await expect.poll(() => desktop.log()).toContain('Refused an IPC frame from an untrusted sender')
     })
 
     await desktop.stop()

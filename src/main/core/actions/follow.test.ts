@@ -42,7 +42,7 @@ test('demoting the connected manager reports that the connection needs another o
   }
   const plan = { kind: 'roleSettles', nodeId: 'id1', role: 'worker' } as const
   for (const [connected, detail] of [
-    [true, 'node1 is a worker; this connection needs another manager'],
+    [true, 'node1 is now a worker; connect to another manager to manage the swarm'],
     [false, 'node1 is a worker'],
   ] as const) {
     const fake = await fakeEngine(() => ({ body: demotedNode }))

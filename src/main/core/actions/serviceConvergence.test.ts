@@ -216,7 +216,7 @@ test('fails after three failures in one slot, and logs each once', () => {
   })
   expect(poll([failed(1), failed(2), failed(3), next])).toMatchObject({
     state: 'failed',
-    detail: expect.stringMatching(/^Its tasks keep failing: .*non-zero exit \(3\)/),
+    detail: expect.stringMatching(/^The service’s tasks keep failing: .*non-zero exit \(3\)/),
   })
 })
 

@@ -38,7 +38,7 @@ test('waits for an unreachable node and logs the likely blocked port once after 
   const { now: nodeStatus, after } = await followPromotion()
   expect(await after(0)).toMatchObject({ state: 'running', detail: 'node2 is joining the managers' })
   nodeStatus.state = 'down'
-  expect((await after(110)).detail).toBe('node2 is down; it becomes a manager once it is back')
+  expect((await after(110)).detail).toBe('node2 is down; it becomes a manager once it is back online')
   const detail =
     'node2 is down: unless it is powered off, the managers probably cannot reach its port 2377/tcp. Open that port, and node2 will become a manager automatically. It cannot be demoted until then'
   expect(await after(20)).toMatchObject({ state: 'running', detail, log: [detail] })
@@ -56,7 +56,7 @@ test('for a node promoted while down, the two minutes start when it is back', as
   const { now: nodeStatus, after } = await followPromotion()
   nodeStatus.state = 'down'
   await after(0)
-  expect((await after(3600)).detail).toBe('node2 is down; it becomes a manager once it is back')
+  expect((await after(3600)).detail).toBe('node2 is down; it becomes a manager once it is back online')
   nodeStatus.state = 'ready'
   expect((await after(1)).detail).toBe('node2 is joining the managers')
   expect((await after(121)).detail).toContain('2377/tcp')

@@ -273,7 +273,9 @@ describe('a single-host Compose file', () => {
       source({ 'stack.yml': 'services:\n  web:\n    image: app:1\n    restart: always\n' }),
     )
     expect(check.fitsSwarm).toBe(true)
-    expect(check.problems.map((each) => each.message)).toEqual(['restart of web becomes a restart policy.'])
+    expect(check.problems.map((each) => each.message)).toEqual([
+      'The restart setting of web becomes a restart policy.',
+    ])
   })
 
   it('lists its profiles', () => {
@@ -301,7 +303,7 @@ describe('several files', () => {
       return [file?.services[0]?.ports?.map((each) => each.target), problems.map((each) => each.message)]
     }
     const lost = (port: string): string =>
-      `The port ${port} of web is dropped. Merging keeps only the last entry for each published port, and the last entry without one.`
+      `The port ${port} of web is dropped. When files are merged, only the last entry for each published port is kept. Of the entries with no published port, only the last is kept.`
     expect(merged('ports: ["53:53", "53:53/udp"]', 'hostname: h')).toEqual([[53], [lost('53:53/tcp')]])
     expect(merged('ports: ["80:80"]', 'ports: ["80:81"]')).toEqual([[81], [lost('80:80/tcp')]])
     expect(merged('ports: ["80", "81"]', 'hostname: h')).toEqual([[81], [lost('80/tcp')]])

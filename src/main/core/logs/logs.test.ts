@@ -259,7 +259,7 @@ describe('a log driver', () => {
   it('that stores no logs is reported with a fix and a command', () => {
     const none = explain('none')
     expect(none?.text).toContain('Docker keeps no logs')
-    expect(none?.text).toContain('the Compose file of stack shop too')
+    expect(none?.text).toContain('the Compose file of stack shop')
     expect(none?.command).toBe('docker service update --log-driver json-file shop_web')
     expect(explain('gelf', {}, '19.03.15')?.text).toContain('19.03.15 on node1 keeps no copy')
   })

@@ -274,7 +274,7 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
       ),
     ).rejects.toMatchObject({
       code: 'ssh.authFailed',
-      message: '127.0.0.1 closed the connection after 6 keys.',
+      message: '127.0.0.1 closed the connection after Swarmdeck tried 6 SSH keys.',
       hint: expect.stringContaining('IdentityFile'),
       details: { hop: 0, keys: 6 },
     })

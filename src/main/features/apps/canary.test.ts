@@ -234,11 +234,11 @@ it('returns all requests to the old version if a canary task exits or error line
     return due?.kind === 'app.share' && due.percent === 0 ? due.why : due
   }
   expect([rollbackReason(null), rollbackReason(10), rollbackReason(3)]).toEqual([null, null, null])
-  expect(rollbackReason(11)).toBe('It logged 11 error lines in one minute, up from 4.')
+  expect(rollbackReason(11)).toBe('The new version logged 11 error lines in one minute, up from 4.')
   expect(rollbackReason(0, [], 'crashLooping')).toMatch('keep crashing')
   const started = (minutes: number, restarts: number): Task =>
     sampleTask({ restarts, createdAt: new Date(later(minutes)).toISOString() })
-  expect(rollbackReason(0, [started(1, 1)])).toBe('One of its tasks exited.')
+  expect(rollbackReason(0, [started(1, 1)])).toBe('A task of the new version exited.')
   expect(rollbackReason(0, [started(-1, 1), started(1, 0)])).toBeNull()
   // The canary receives no requests, so there is nothing to roll back.
   expect(getDueAction(canaryState({ present: 1, next: 0 }), 0, 99)).toBeNull()

@@ -104,9 +104,9 @@ test('diagnoses an app that listens on the wrong port or address', () => {
   const bad = { ...response, code: 502 }
   const hint = (listeners: Diagnostics['listeners']): string => diagnose(bad, { listeners }).hint
   expect(diagnose(bad).text).toBe('shop is not responding on port 3000')
-  expect(hint([{ port: 8080, isLocal: false }])).toMatch('It listens on port 8080.')
-  expect(hint([{ port: 3000, isLocal: true }])).toMatch('Have it listen on 0.0.0.0.')
-  expect(hint([])).toMatch('It is not listening on any port.')
+  expect(hint([{ port: 8080, isLocal: false }])).toMatch('The app listens on port 8080.')
+  expect(hint([{ port: 3000, isLocal: true }])).toMatch('Configure the app to listen on 0.0.0.0.')
+  expect(hint([])).toMatch('The app is not listening on any port.')
 })
 
 test("distinguishes a missing Traefik route from the app's own 404", () => {
@@ -135,7 +135,7 @@ test('diagnoses missing, staging, expired and untrusted certificates', () => {
   expect(untrusted({ issuer: '(STAGING) Let’s Encrypt' }).text).toBe('Staging certificate')
   expect(untrusted({}, true).certificate).toMatchObject({ staging: true })
   expect(untrusted({ validTo: new Date('2026-11-01') }).text).toBe('Certificate expired')
-  expect(untrusted({ issuer: 'ACME Corp' }).hint).toBe('It was issued by ACME Corp.')
+  expect(untrusted({ issuer: 'ACME Corp' }).hint).toBe('The certificate was issued by ACME Corp.')
 })
 
 test('extracts the Let’s Encrypt error from Traefik’s log', () => {

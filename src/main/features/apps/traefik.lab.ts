@@ -192,7 +192,7 @@ describe.skipIf(!hasLab || traefik === '')('an app behind Traefik, on the lab', 
     await waitFor(async () =>
       expect(await visit(shop)).toMatchObject({
         text: 'shop is not responding on port 9090',
-        hint: expect.stringMatching('It listens on port 8080.'),
+        hint: expect.stringMatching('The app listens on port 8080.'),
       }),
     )
   })

@@ -95,7 +95,7 @@ it('removes a canary that listens on the wrong port and reports both ports', asy
     finding: { instead: 80 },
     error: {
       message: 'Nothing listens on port 8080; the container listens on 80.',
-      hint: 'Set its port to 80.',
+      hint: 'Set the app’s port to 80.',
     },
   })
   expect(server.requests.at(-1)).toMatchObject({ method: 'DELETE', path: '/services/next' })

@@ -330,8 +330,10 @@ it('creates, updates and removes rules from service labels while that is enabled
   expect(names().sort()).toEqual(['Mine', 'Scale web between 2 and 5'])
   expect([...automation.scaledByLoad('c1')].sort()).toEqual(['own', 'web'])
   const labelRuleId = ruleStore.rules('c1').find(({ rule }) => rule.fromLabels)?.rule.id ?? ''
-  expect(() => automation.rules.change(labelRuleId, { on: false }, caller)).toThrow('comes from labels')
-  expect(() => automation.rules.remove(labelRuleId)).toThrow('comes from labels')
+  expect(() => automation.rules.change(labelRuleId, { on: false }, caller)).toThrow(
+    'is managed by the service’s labels',
+  )
+  expect(() => automation.rules.remove(labelRuleId)).toThrow('is managed by the service’s labels')
   labeled = [{ service: 'web', when: { ...when, max: 9 } }]
   automation.check(new Date(Date.now() + 60_000))
   expect(names()).toContain('Scale web between 2 and 9')

@@ -74,7 +74,7 @@ describe('autolock', () => {
       tone: 'hold',
       text: 'Swarmdeck deletes the saved unlock key.',
       detail:
-        'All managers are reachable, so none still needs it. Backups that require this key keep their copy.',
+        'All managers are reachable, so no manager needs the key anymore. A copy of the key is kept for each backup that requires it.',
     })
     const accepted = await run(swarm, { kind: 'swarm.autolock', on: false }, tools)
     // An undo would turn autolock on with a new key that nobody has seen.

@@ -103,13 +103,13 @@ describe('leaving a swarm', () => {
     const swarm = await createTestSwarm({ nodes: ['node1', 'node2', 'node3'].map((id) => managerNode(id)) })
     await expect(preview(swarm, leave())).rejects.toMatchObject({
       code: 'swarm.quorumAtRisk',
-      hint: expect.stringContaining('Demote it first'),
+      hint: expect.stringContaining('Demote this node first'),
     })
     const shown = await preview(swarm, leave(true))
     expect(shown.typedName).toBeNull()
     expect(shown.consequences[0]).toMatchObject({
       tone: 'warn',
-      detail: expect.stringContaining('Demote it first'),
+      detail: expect.stringContaining('Demote this node first'),
     })
   })
 
@@ -117,7 +117,7 @@ describe('leaving a swarm', () => {
     const swarm = await createTestSwarm({ state: 'locked' })
     await expect(run(swarm, leave())).rejects.toMatchObject({ code: 'swarm.locked' })
     const shown = await preview(swarm, leave(true))
-    expect(texts(shown)[0]).toBe('Any swarm state that only node1 has is lost.')
+    expect(texts(shown)[0]).toBe('Any swarm state that exists only on node1 is lost.')
     expect(shown.typedName).toBe('prod')
     await run(swarm, leave(true))
     expect(swarm.state).toBe('inactive')

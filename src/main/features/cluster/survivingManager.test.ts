@@ -80,7 +80,7 @@ it.each([
     survivor({ disk: 'member\n', typed: unlockKey, other: 'node2', engine }),
   ).rejects.toMatchObject({
     code: 'engine.conflict',
-    message: 'node2 reports that the swarm has a leader, although node1 cannot reach it.',
+    message: 'node2 reports that the swarm has a leader, although node1 cannot reach the leader.',
   })
 })
 

@@ -42,14 +42,14 @@ test.each<[string, ActionInput, string, RegExp]>([
     'another major version',
     { kind: 'service.image', service, image: 'postgres:18.1' },
     'image',
-    /cannot migrate it to 18/,
+    /cannot migrate the data to 18/,
   ],
   ['a tag without a version', { kind: 'service.image', service, image: 'postgres' }, 'image', /any version/],
   [
     'another major version through a service edit',
     { kind: 'service.edit', service, changes: [{ field: 'image', to: 'postgres:16' }] },
     'image',
-    /cannot migrate it to 16/,
+    /cannot migrate the data to 16/,
   ],
 ])('rejects %s with a field error, in both the preview and the run', async (_, action, field, message) => {
   const expectedError = { code: 'input.invalid', field, message: expect.stringMatching(message) }
@@ -64,7 +64,7 @@ test('an image of the same major version is a plain update', async () => {
 
 test('the preview of removing an app mentions that its database is kept', async () => {
   const { consequences } = await demo.preview({ kind: 'app.remove', app: add.app })
-  expect(consequences.map(({ text }) => text)).toContain('Its database orders keeps running, with all data.')
+  expect(consequences.map(({ text }) => text)).toContain('The database orders keeps running, with all data.')
 })
 
 const record = {

@@ -55,8 +55,8 @@ test('lists the tasks that move and the downtime, and notes that the node accept
   })
   expect(previewLines(context)).toEqual([
     '2 tasks move. api and web',
-    'web will be down briefly. All its tasks are on this node and stop before their replacements start. Starting a second task first avoids that.',
-    'It accepts no new tasks until it is activated.',
+    'web will be down briefly. All its tasks are on this node and stop before their replacements start. Starting a second task first avoids the downtime.',
+    'The node accepts no new tasks until it is activated.',
   ])
 })
 
@@ -87,7 +87,7 @@ test('lists the task count and eligible nodes of each service', () => {
 test('cannot place a task if no other ready node meets its constraints', () => {
   const context = webWithTemplate({ Placement: { Constraints: ['node.hostname==node3'] } })
   expect(previewLines(context)[0]).toBe(
-    'web has no other node for its task. No other available node satisfies the placement constraints: node.hostname==node3.',
+    'web: no other node can run its task. No other available node satisfies the placement constraints: node.hostname==node3.',
   )
   expect(drain(context).places?.[0]).toMatchObject({ fate: 'nowhere', to: [] })
 })
@@ -134,7 +134,7 @@ test('counts the reservations of tasks placed earlier in the plan', () => {
   expect(planOf(context).moves[0]).toMatchObject({ tasks: 3, placed: 2 })
   expect(previewLines(context)[0]).toBe('2 tasks move. web (2)')
   expect(previewLines(context)[1]).toMatch(
-    /^web has no other node for 1 of 3 tasks\. node1 has 1 core free, web reserves 3 cores/,
+    /^web: no other node can run 1 of 3 tasks\. node1 has 1 core free, web reserves 3 cores/,
   )
   expect(drain(context).places?.[0]).toMatchObject({ fate: 'partly', to: ['node1', 'node2'] })
 })
@@ -249,7 +249,7 @@ test('stops tasks with restart condition none, with or without scaling up first'
   for (const scaleUpFirst of [false, true]) {
     expect(previewLines(context, { scaleUpFirst })).toEqual([
       '1 task stops and is not restarted. web: the restart condition is none.',
-      'It accepts no new tasks until it is activated.',
+      'The node accepts no new tasks until it is activated.',
     ])
   }
   expect(drain(context).places).toEqual([
@@ -266,14 +266,14 @@ test('waits for jobs to finish on the node', () => {
     tasks: [taskOf('backup.0', 'node3'), taskOf('sweep.node3', 'node3', { slot: null })],
   })
   expect(previewLines(context)[0]).toBe(
-    '2 job tasks run to completion on this node. The drain waits for backup and sweep. Swarm stops sweep on this node as soon as any of its other tasks finishes.',
+    '2 job tasks run to completion on this node. The drain waits for backup and sweep. Swarm stops sweep on this node as soon as another task of the same job finishes.',
   )
   expect(drain(context).places?.[0]).toEqual({
     service: 'backup',
     tasks: 1,
     fate: 'finishes',
     to: [],
-    note: 'The drain waits for it.',
+    note: 'The drain waits for this job to finish.',
   })
 })
 

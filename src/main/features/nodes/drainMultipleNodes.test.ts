@@ -37,7 +37,7 @@ test('draining all nodes gives the same warning for each of them', async () => {
   const fake = await startSwarm({ nodes: threeNodes(), services: [rawService('web', 2)], tasks: spread() })
   const last = 'node1, node2 and node3 are the last active nodes.'
   expect(await previewLines(fake, drain('node2', 'id-node1', 'id-node3'))).toEqual(
-    expect.arrayContaining(['web has no other node for its task.', last]),
+    expect.arrayContaining(['web: no other node can run its task.', last]),
   )
   expect(await previewLines(fake, drain('node3', 'id-node1', 'id-node2'))).toContain(last)
   expect(await previewLines(fake, drain('node1', 'id-node2', 'id-node3'))).toContain(last)
@@ -65,7 +65,7 @@ test('nodes drained together share the remaining capacity', async () => {
   web.Spec.TaskTemplate['Placement'] = { MaxReplicas: 1 }
   const fake = await startSwarm({ nodes: threeNodes(), services: [web], tasks: spread() })
   expect(await previewLines(fake, drain('node2', 'node3'))).toContain('1 task moves.')
-  expect(await previewLines(fake, drain('node3', 'node2'))).toContain('web has no other node for its task.')
+  expect(await previewLines(fake, drain('node3', 'node2'))).toContain('web: no other node can run its task.')
 })
 
 test('only the first node reports the downtime of a service that runs solely on the drained nodes', async () => {

@@ -165,7 +165,7 @@ test('lists single points of failure with their fixes, lasting outages first', a
     ['edge', 'interrupted', ['hostPort', 'oneReplica']],
     ['web', 'interrupted', ['oneReplica']],
   ])
-  expect(points[2]?.effect).toBe('If node5 fails, it starts on another node without its data.')
+  expect(points[2]?.effect).toBe('If node5 fails, the service starts on another node without its data.')
   expect(points.at(-1)?.causes[0]?.action).toEqual({
     label: 'Scale to 2…',
     action: { kind: 'service.scale', service: 'web', replicas: 2, from: 1 },
@@ -191,7 +191,7 @@ test('a service on the only manager stays down until the node is back', async ()
   const state = createState([serviceOf('web')], [taskOf('web.1', 'node1')], [manager('node1'), ...workers])
   const [, web] = await getSinglePointsOfFailure(state)
   expect(web).toMatchObject({ outcome: 'down', causes: [{ kind: 'oneReplica' }] })
-  expect(web?.effect).toMatch(/^If node1 fails, it is down until the node is back: without a quorum/)
+  expect(web?.effect).toMatch(/^If node1 fails, the service is down until the node is back: without a quorum/)
 })
 
 test('reports a single-node swarm once instead of once per service', async () => {

@@ -97,7 +97,7 @@ test('skips services that a restart would not rebalance, and explains why', () =
     'none has no running tasks.',
     '2 tasks of even restart, one at a time; about 20 s. Already balanced: 1 on node1 and 1 on node2.',
   ])
-  expect(getPreview(services, even).note).toBe('Can be stopped between two services.')
+  expect(getPreview(services, even).note).toBe('You can stop the rebalance after any service.')
 })
 
 test('ignores nodes that cannot run the service', () => {

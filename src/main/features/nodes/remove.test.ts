@@ -97,7 +97,7 @@ test('removes a down manager without force', () => {
   ])
   expect(getPreview(context, null).commands).toEqual(['docker node demote node3', 'docker node rm node3'])
   expect(previewLines(context, null)).toContain(
-    'node3 is down and cannot be told to leave. If it comes back, it will still consider itself a member. Run docker swarm leave --force on it then.',
+    'node3 is down and cannot be told to leave. If it comes back, it will still consider itself a member. In that case, run docker swarm leave --force on the node.',
   )
 })
 

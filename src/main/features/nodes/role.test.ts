@@ -39,7 +39,7 @@ test('demoting one of three managers warns about the quorum and requires typing 
     confirm: 'Demote node3',
     destructive: true,
     typedName: 'node3',
-    note: 'Can be undone with Promote.',
+    note: 'To undo, promote the node.',
   })
 })
 
@@ -78,7 +78,7 @@ test('refuses a demotion that breaks the quorum, and warns if forced', () => {
     }),
   )
   expect(previewLines('worker', context, { force: true })[0]).toBe(
-    'The swarm may lose its quorum. Of the remaining 2 managers, 1 is available, but 2 are needed. Nothing could be changed until node3 is back. Running tasks are not affected.',
+    'The swarm may lose its quorum. Of the remaining 2 managers, 1 is available, but 2 are needed. The swarm would accept no changes until node3 is back. Running tasks are not affected.',
   )
   expect(getPreview('worker', context, { force: true })).toMatchObject({
     typedName: 'node2',
@@ -98,7 +98,7 @@ test('warns when demoting the leader or the connected node', () => {
     'Swarmdeck is connected through node1. A worker cannot manage the swarm, so Swarmdeck will have to connect to node2 or node3.',
   ])
   expect(getPreview('worker', createContext(3, 'node1')).note).toBe(
-    'Can be undone with Promote, through another manager.',
+    'To undo, connect to another manager and promote this node.',
   )
 })
 
@@ -118,7 +118,7 @@ test.each([
     title: 'Promote worker1 to manager?',
     commands: ['docker node promote worker1'],
     typedName: null,
-    note: 'Can be undone with Demote.',
+    note: 'To undo, demote the node.',
   })
 })
 
@@ -152,11 +152,11 @@ test('lists the effects on services with role constraints', () => {
   expect(previewLines('worker', createContext(3, 'node3', { services, tasks })).slice(1)).toEqual([
     'edge loses 1 of 3 tasks. It runs on managers only; 80/tcp stays open on node1 and node2.',
     '1 task of ui moves. It runs on managers only: node1 and node2.',
-    'bulk can now run there. Existing tasks do not move.',
+    'bulk can now run on this node. Existing tasks do not move.',
     '1 task stays on node3. log can run on workers.',
   ])
   expect(previewLines('manager', createContext(3, 'worker1', { services, tasks }))).toEqual(
-    expect.arrayContaining(['edge starts a task there. It runs on every manager.']),
+    expect.arrayContaining(['edge starts a task on this node. It runs on every manager.']),
   )
 })
 

@@ -29,7 +29,7 @@ describe('a manager’s Raft address', () => {
       expect.objectContaining({
         code: 'swarm.oldAddress',
         message: expect.stringContaining('10.0.0.12, instead of 10.0.0.14'),
-        hint: expect.stringContaining('Renew the manager’s address'),
+        hint: expect.stringContaining('Update the manager’s address'),
       }),
     )
     expect(() => assertNoStaleAddress([])).not.toThrow()

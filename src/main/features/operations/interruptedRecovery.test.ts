@@ -86,7 +86,7 @@ it.each(['Decrypt the node key on node4', 'Open the key of node4 with the unlock
     const forcing: OperationStep = { title: onlyManagerTitle('node4'), state: 'running', detail: '' }
     const action = { kind: 'swarm.forceNew' } as const
     expect(describeInterruptedRecovery({ action, steps: [decrypt, forcing] }).log.at(-1)).toBe(
-      'Until then, its key may be stored unencrypted on its disk.',
+      'Until then, the manager’s key may be stored unencrypted on its disk.',
     )
     expect(describeInterruptedRecovery({ action, steps: [forcing] }).log).toHaveLength(1)
   },

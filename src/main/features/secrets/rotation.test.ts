@@ -181,7 +181,7 @@ describe('a rotation', () => {
     ])
     expect(preview.consequences[0]?.detail).toBe('It has the new value.')
     expect(preview.consequences[1]?.detail).toContain('/run/secrets/pw')
-    expect(preview.consequences.at(-1)?.detail).toContain('external: true and name: shop_db_v2')
+    expect(preview.consequences.at(-1)?.detail).toContain('“external: true” and “name: shop_db_v2”')
     expect(preview.destructive).toBe(true)
   })
 
@@ -197,7 +197,7 @@ describe('a rotation', () => {
     expect(createCommand).toBe('docker secret create --label team=blue shop_db_v3 -')
     const back = planRotation({ ...rotate('shop_db_v2'), data: { from: 'version', name: 'shop_db' } }, all)
     const { consequences } = rotationPreview(back, { services: new Map(), facts: new Map() })
-    expect(consequences.at(-1)?.detail).toContain('name: shop_db on this secret, without external: true')
+    expect(consequences.at(-1)?.detail).toContain('“name: shop_db” on this secret, without “external: true”')
   })
 })
 

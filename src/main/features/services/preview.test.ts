@@ -325,8 +325,8 @@ test('a node label change lists the services whose placement is affected', () =>
     'Changes disk to hdd.',
     'Removes rack.',
     'db leaves this node: 1 task stops.',
-    'bulk can now run there.',
-    'agent starts a task there.',
+    'bulk can now run on this node.',
+    'agent starts a task on this node.',
   ])
   expect(texts(labelsPreview({ ...subject.labels, x: '1' }, { node: subject, tasks: [], services }))).toEqual(
     ['Adds x=1.', 'No service depends on these labels.'],

@@ -92,7 +92,7 @@ describe('a rotated secret', () => {
       {
         severity: 'warning',
         message: 'shop_web will revert from secret shop_pw_v2 to the older shop_pw.',
-        hint: expect.stringContaining('set external: true and name: shop_pw_v2'),
+        hint: expect.stringContaining('set “external: true” and “name: shop_pw_v2”'),
       },
     ])
   })
@@ -100,7 +100,7 @@ describe('a rotated secret', () => {
   it('is not suggested as external if it would be removed with the stack', () => {
     const Labels = { 'com.docker.stack.namespace': 'shop' }
     const own = parseLiveObject({ ID: 'v2', Version: { Index: 1 }, Spec: { Name: 'shop_pw_v2', Labels } })
-    expect(plan('shop_pw_v2', 'shop_pw', [own])[0]?.hint).toContain('set name: shop_pw_v2 for this secret')
+    expect(plan('shop_pw_v2', 'shop_pw', [own])[0]?.hint).toContain('set “name: shop_pw_v2” for this secret')
   })
 
   it('causes no warning if the files use a newer version or another secret', () => {
@@ -194,7 +194,7 @@ describe('ports in use by a container', () => {
 
   it('are taken over by the routing mesh, on every node', () => {
     expect(found('ingress', {}, ['node1'])).toEqual([
-      'Port 80/tcp on node1 is taken by the container nginx: the routing mesh will take it over, so nginx will be unreachable on that port.',
+      'Port 80/tcp on node1 is taken by the container nginx: the routing mesh will take over the port, so nginx will be unreachable on that port.',
     ])
   })
 

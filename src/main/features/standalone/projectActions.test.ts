@@ -45,7 +45,7 @@ it('passes saved credentials on stdin and never displays them', async () => {
   const { ran, shown } = await up('registry.lab/web:1')
   const auth = Buffer.from('ops:hidden').toString('base64')
   expect(ran.at(-1)?.input).toContain(`"registry.lab":{"auth":"${auth}"}`)
-  expect(shown).toContain('Compose pulls with the saved credentials for registry.lab')
+  expect(shown).toContain('Compose pulls images with the saved credentials for registry.lab')
   expect(shown).toContain('The saved credentials for registry.lab are passed to Compose')
   for (const text of [shown, ...ran.map(({ script }) => script)]) {
     expect(text).not.toContain('hidden')

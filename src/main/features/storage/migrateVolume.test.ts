@@ -267,7 +267,7 @@ describe('a service that does not run with the new volume', () => {
   it('uses the old volume if Docker rolled it back', async () => {
     updateState = 'rollback_completed'
     expect(await runMigration({ ...migration, copy: false, stopFirst: false })).toMatchObject({
-      hint: expect.stringContaining('It uses data again.'),
+      hint: expect.stringContaining('The service uses data again.'),
     })
   })
 })
@@ -276,7 +276,8 @@ describe('a migration with a copy', () => {
   const expectedError = {
     code: 'input.invalid',
     field: 'name',
-    message: 'node1 already has a volume named data-2, and the copy would mix with its data.',
+    message:
+      'node1 already has a volume named data-2, and the copied files would be mixed with its existing data.',
     hint: 'Choose another name, or remove that volume first.',
   }
 

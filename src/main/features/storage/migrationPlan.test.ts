@@ -109,7 +109,8 @@ describe('a share that gets new mount options', () => {
     expect(result.typedName).toBeNull()
     expect(result.consequences.at(-1)).toMatchObject({
       text: 'data is removed from node1, node2 and node3 at the end.',
-      detail: 'Stopped containers that use it are removed too. The files it points to are not deleted.',
+      detail:
+        'Stopped containers that use the volume are removed too. The files that the volume points to are not deleted.',
     })
   })
 
@@ -196,7 +197,7 @@ describe('a new name that is already taken on a node', () => {
 
   it('reuses the existing volume if there is no copy and no options, which undoes a migration', async () => {
     const { intro } = await preview({ copy: false })
-    expect(intro).toBe('data-2 already exists and is not changed. Services that use data switch to it.')
+    expect(intro).toBe('data-2 already exists and is not changed. Services that use data switch to data-2.')
   })
 
   it('is accepted if the existing volume has the requested options', async () => {

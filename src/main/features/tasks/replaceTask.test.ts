@@ -31,7 +31,7 @@ test('previews the replacement with the service’s restart delay and grace peri
     'web.2 stops on node2.',
     'Swarm starts a new task after 2 s.',
     '1 other task keeps running.',
-    'Files written inside its container are removed. Volumes are kept.',
+    'Files written inside the task’s container are removed. Volumes are kept.',
   ])
   expect(consequences[0]?.detail).toContain('30 s')
 })

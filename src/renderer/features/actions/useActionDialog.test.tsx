@@ -190,7 +190,9 @@ describe('removing', () => {
     const confirm = await screen.findByRole('button', { name: 'Restart 2 services' })
     await waitFor(() => expect(confirm).toBeEnabled())
     await userEvent.click(confirm)
-    expect(await screen.findByText('web was rejected; 1 of 2 are in progress.')).toBeVisible()
+    expect(
+      await screen.findByText('The action on web was rejected; 1 of 2 actions are in progress.'),
+    ).toBeVisible()
     expect(screen.getByText('web was changed by someone else.')).toBeVisible()
     await userEvent.click(screen.getByRole('button', { name: 'Check again' }))
     expect(screen.queryByText('web was changed by someone else.')).toBeNull()

@@ -125,7 +125,7 @@ it("edits a rule's action, previews its deletions and keeps its other fields", a
   const { inputsOf } = open('now', {
     editing: { rule: { id: 'nightly', nextAt: null }, action, stacks: [], onApply },
   })
-  await userEvent.type(await screen.findByLabelText('Backups of this rule to keep'), '0')
+  await userEvent.type(await screen.findByLabelText('Backups to keep for this rule'), '0')
   await screen.findByText('The next run deletes 1 older backup.')
   expect(inputsOf('backups.previewRetention').at(-1)).toMatchObject({
     ruleId: 'nightly',

@@ -89,7 +89,7 @@ describe('creating a backup', () => {
 
   it('requires consent for the only manager', async () => {
     const view = renderPanel({ snapshot: { nodes: oneManager } })
-    expect(await screen.findByText(/It is the only manager/)).toBeVisible()
+    expect(await screen.findByText(/This node is the only manager/)).toBeVisible()
     await userEvent.click(screen.getByRole('button', { name: 'Back up now…' }))
     const confirm = await screen.findByRole('button', { name: /^Back up node/ })
     expect(await screen.findByText('Something follows.')).toBeVisible()

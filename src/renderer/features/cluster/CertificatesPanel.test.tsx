@@ -80,7 +80,7 @@ it('shows a rotation started elsewhere, with the pending nodes', async () => {
   renderPanel([expiringIn('node1', 89), expiringIn('node2', 12, { currentRoot: false })], {
     ca: { validUntil: null, fingerprint: '', rotating: true },
   })
-  expect(await screen.findByText('1 of 2 nodes have the new root')).toBeVisible()
+  expect(await screen.findByText('1 of 2 nodes have the new root certificate')).toBeVisible()
   expect(screen.getByText('waiting for node2')).toBeVisible()
   expect(screen.getByRole('button', { name: 'Rotate the CA…' })).toHaveAccessibleDescription(
     'The CA is being rotated',
@@ -104,7 +104,7 @@ it('explains how to finish a rotation that is blocked by down nodes', async () =
 it('uses the progress of the operation for a rotation started in Swarmdeck', async () => {
   const view = renderPanel([expiringIn('node1', 89), expiringIn('node2', 12)])
   view.emitOperation(operation({ action: { kind: 'swarm.rotateCa' }, progress: { done: 1, total: 5 } }))
-  expect(await screen.findByText('1 of 5 nodes have the new root')).toBeVisible()
+  expect(await screen.findByText('1 of 5 nodes have the new root certificate')).toBeVisible()
   view.emitOperation(operation({ action: { kind: 'swarm.rotateCa' }, state: 'converged' }))
   await waitFor(() => expect(screen.queryByText(/have the new root/)).toBeNull())
 })

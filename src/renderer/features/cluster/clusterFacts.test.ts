@@ -24,7 +24,7 @@ describe('one more manager', () => {
     [2, 'with a 3rd manager, 1 can fail'],
     [3, 'a 4th manager adds no fault tolerance, so aim for 5'],
     [4, 'with a 5th manager, 2 can fail'],
-    [7, 'more than 7 managers add little and slow down every change'],
+    [7, 'more than 7 managers add little fault tolerance and slow down every change'],
     [0, ''],
   ])('with %i managers: %s', (managers, message) => {
     expect(describeExtraManager(managers)).toBe(message)
@@ -205,7 +205,7 @@ describe('backups', () => {
   it.each([
     [3, 3, true, 'Quorum is maintained with 2 of 3 managers.'],
     [3, 2, false, 'Quorum is lost during the backup: 1 of 3 managers remain, and 2 are needed.'],
-    [1, 1, false, 'It is the only manager, so the swarm cannot be changed during the backup.'],
+    [1, 1, false, 'This node is the only manager, so the swarm cannot be changed during the backup.'],
     [5, 4, true, 'Quorum is maintained with 3 of 5 managers.'],
   ])('describe quorum with %i managers, %i of them up', (managers, reachable, holds, message) => {
     expect(describeBackupQuorum(managers, reachable)).toEqual({ holds, message })

@@ -18,7 +18,7 @@ describe('label rows', () => {
     ])
     expect(errors).toEqual({
       0: { key: 'Enter a key.' },
-      1: { key: 'A key cannot contain spaces or =.' },
+      1: { key: 'A key cannot contain spaces or “=”.' },
       3: { key: 'disk is used more than once.' },
     })
   })

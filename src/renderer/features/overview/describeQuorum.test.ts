@@ -10,12 +10,12 @@ test.each([
   [
     { managers: 3, reachable: 2, needed: 2 },
     'warn',
-    '2 of 3 managers reachable. Changes need a majority of 2, so there is none to spare.',
+    '2 of 3 managers reachable. Changes need a majority of 2, so one more failure would lose quorum.',
   ],
   [
     { managers: 2, reachable: 2, needed: 2 },
     'warn',
-    '2 of 2 managers reachable. Changes need a majority of 2, so there is none to spare.',
+    '2 of 2 managers reachable. Changes need a majority of 2, so one more failure would lose quorum.',
   ],
   [
     { managers: 1, reachable: 1, needed: 1 },

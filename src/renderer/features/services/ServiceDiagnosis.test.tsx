@@ -26,7 +26,7 @@ it('reports an out-of-memory kill and suggests a higher limit', async () => {
     { answers: { ...noLines, 'tasks.inspect': () => container } },
   )
   expect(await screen.findByText('Crash looping: exit 137 (out of memory, limit 256 MiB)')).toBeVisible()
-  expect(screen.getByText('Raise its memory limit to 512 MiB')).toBeVisible()
+  expect(screen.getByText('Raise the memory limit to 512 MiB')).toBeVisible()
 })
 
 it('shows the output of the last health check', async () => {
@@ -44,7 +44,7 @@ it('shows a single line while collapsed, and suggested fixes once expanded', asy
     answers: noLines,
   })
   expect(screen.getByText('exits with code 1')).toBeVisible()
-  expect(screen.queryByText('Stop it for now')).toBeNull()
+  expect(screen.queryByText('Stop the service for now')).toBeNull()
   await userEvent.click(screen.getByRole('button', { name: 'Show details' }))
-  expect(screen.getByText('Stop it for now')).toBeVisible()
+  expect(screen.getByText('Stop the service for now')).toBeVisible()
 })

@@ -14,7 +14,7 @@ it('suggests a limit based on peak usage, and lists nodes with enough memory', (
   ]
   const { title, detail, button } = suggestMemoryLimit('pdf', 256 * MIB, memory, nodes)
   expect([title, detail]).toEqual([
-    'Raise its memory limit to 1 GiB',
+    'Raise the memory limit to 1 GiB',
     'A task used up to 812 MiB in the last 30 days. node6 (4 GiB free) has enough memory.',
   ])
   expect(button.does).toMatchObject({ changes: [{ from: 256 * MIB, to: 1024 * MIB }] })
@@ -23,7 +23,7 @@ it('suggests a limit based on peak usage, and lists nodes with enough memory', (
 it('suggests double the limit if there is no usage history', () => {
   const { title, detail } = suggestMemoryLimit('pdf', 64 * MIB, [], [])
   expect([title, detail]).toEqual([
-    'Raise its memory limit to 128 MiB',
-    'Its actual requirement is unknown, because it has not run with a higher limit.',
+    'Raise the memory limit to 128 MiB',
+    'The service’s actual memory requirement is unknown, because it has not run with a higher limit.',
   ])
 })

@@ -46,7 +46,7 @@ it('warns if the current settings have not been tested', () => {
 })
 
 it('names the nodes on which the share fails', () => {
-  expect(after('ok', 'denied')).toBe('It fails on node2')
-  expect(after('ok', 'denied', 'silent', 'silent')).toBe('It fails on 3 nodes')
-  expect(after('denied', 'denied')).toBe('It does not work on any node')
+  expect(after('ok', 'denied')).toBe('The share test failed on node2')
+  expect(after('ok', 'denied', 'silent', 'silent')).toBe('The share test failed on 3 nodes')
+  expect(after('denied', 'denied')).toBe('The share does not work on any node')
 })

@@ -215,7 +215,8 @@ describe('a new volume', () => {
     await userEvent.type(screen.getByRole('textbox', { name: 'Volume name' }), 'site')
     const buttons = () =>
       ['Save this share…', 'Use in a stack…'].map((name) => screen.getByRole('button', { name }))
-    for (const each of buttons()) expect(each).toHaveAccessibleDescription('Test it on every node first')
+    for (const each of buttons())
+      expect(each).toHaveAccessibleDescription('Test the share on every node first')
     await userEvent.click(screen.getByRole('button', { name: 'Continue without testing' }))
     for (const each of buttons()) expect(each).not.toHaveAccessibleDescription()
     expect(screen.getByText('Not tested on the nodes yet')).toBeVisible()

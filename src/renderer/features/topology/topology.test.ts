@@ -80,7 +80,7 @@ test('selecting a service highlights its networks, nodes and reachable services'
   expect([...(focus?.networks ?? [])].sort()).toEqual(['n-back', 'n-front'])
   expect([...(focus?.nodes ?? [])]).toEqual(['a'])
   expect(describeSelection(shop, { kind: 'service', id: 'shop_api' })).toBe(
-    '2 tasks on 1 node. It reaches 2 services through shop_back and shop_front.',
+    '2 tasks on 1 node. This service can reach 2 services through shop_back and shop_front.',
   )
 })
 

@@ -257,5 +257,5 @@ it('a file that is included twice is merged once', () => {
   const otherFiles = { 'm.yml': 'services: { m: { image: m } }\n' }
   const adapted = adapt(sourceOf({ 'compose.yml': 'include: [m.yml, ./m.yml]\n', ...otherFiles }))
   expect(adapted.source.compose).toEqual(['compose.yml', 'm.yml'])
-  expect(titles(adapted)).toContain('include becomes a file that is merged: m.yml')
+  expect(titles(adapted)).toContain('The include section becomes a file that is merged: m.yml')
 })

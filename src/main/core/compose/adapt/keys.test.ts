@@ -16,7 +16,7 @@ describe('builds', () => {
     expect(dataOf(adapted).services.a.image).toBe('registry.lab:5000/a:1')
     expect(dataOf(adapted).services.b.image).toBe('shop_b:latest')
     const adaptation = adapted.adaptations.find(({ id }) => id === 'services.a.build')
-    expect(adaptation?.title).toBe('build becomes the image registry.lab:5000/a:1')
+    expect(adaptation?.title).toBe('The build section is replaced with the image registry.lab:5000/a:1')
     expect(adaptation?.build).toEqual({
       image: 'registry.lab:5000/a:1',
       context: '.',
@@ -92,7 +92,9 @@ configs:
   it('leaves unset variables unchanged and reports them', () => {
     const { text, hint } = adaptContent('$$a $uri ${B:?no} ${C:-${D}}')
     expect(text).toBe('$a $uri ${B:?no} ${C:-${D}}\n')
-    expect(hint).toMatch(/^Not replaced: \$uri, \$\{B:\?no\}, \$\{C:-\$\{D\}\}\. The value is not set/)
+    expect(hint).toMatch(
+      /^These variables were not substituted: \$uri, \$\{B:\?no\}, \$\{C:-\$\{D\}\}\. The value is not set/,
+    )
   })
 
   it('does not include secrets from stack variables', () => {

@@ -135,7 +135,7 @@ describe('a file that cannot be converted', () => {
         path: 'services.web.secrets[1]',
         at: ['services', 'web', 'secrets', 1],
         message: 'The service web has two secrets at a: a and b.',
-        hint: 'Change the target of one of them, or remove it.',
+        hint: 'Change one of the targets, or remove one of the entries.',
       },
     ])
   })

@@ -209,7 +209,7 @@ configs:
 `)
     expect(source.files[1]).toEqual({ path: 'configs/site', text: 'site', encoding: 'utf8' })
     expect(notes).toEqual([
-      'The value of the secret shop_key cannot be read back, so it is declared as external. Create it before you deploy if it does not exist.',
+      'The value of the secret shop_key cannot be read back, so it is declared as external. If the secret does not exist, create it before you deploy.',
     ])
   })
 

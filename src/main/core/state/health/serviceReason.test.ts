@@ -54,7 +54,7 @@ describe('why a service is unhealthy', () => {
     ],
     [
       'task: non-zero exit (137): dockerexec: unhealthy container',
-      'Its health check fails, so Docker stops it',
+      'Its health check fails, so Docker stops the container',
     ],
     [
       'invalid mount config for type "bind": bind source path does not exist: /nope',
@@ -70,7 +70,7 @@ describe('why a service is unhealthy', () => {
     ],
     ['task: non-zero exit (3)', 'Exits with code 3 right after start'],
     ['task: non-zero exit (137)', 'Exits with code 137 (killed) right after start'],
-    ['something unheard of', 'It cannot run on alpha: something unheard of'],
+    ['something unheard of', 'The task cannot run on alpha: something unheard of'],
     [
       'starting container failed: unable to find user nobody2: no matching entries in passwd file',
       'The image has no user nobody2',

@@ -145,7 +145,7 @@ describe('recovery steps', () => {
       context([manager(1, 'partDown'), ...partitioned.slice(1)], { connected: 'broken', backup }),
     )
     expect(kinds(broken)).toEqual(['reach 1', 'start 0'])
-    expect(broken[0]?.detail).toContain('force it to leave and join it again')
+    expect(broken[0]?.detail).toContain('force that node to leave the swarm and rejoin')
   })
 
   it('shows how each recovered manager affects quorum', () => {
@@ -278,7 +278,7 @@ describe('managers whose certificates have expired', () => {
     const unknownManager = { ...expired(1), nodeId: '' }
     const [step] = recoverySteps(context([unknownManager], { connected: 'broken' }))
     expect(step?.detail).toContain(
-      'only if none of them is the leader. Otherwise, force node1 to leave and join it again',
+      'only if none of them is the leader. Otherwise, force node1 to leave the swarm and rejoin',
     )
     expect(step?.detail).not.toContain('Too few managers')
   })

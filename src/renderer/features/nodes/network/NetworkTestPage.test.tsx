@@ -69,7 +69,7 @@ it('shows the broken direction and its rule, and opens the port permanently on r
   ).toHaveTextContent('1 of 6 directions is broken: node2 to node3 loses all overlay traffic.')
   expect(screen.getByLabelText('Blocking rule')).toHaveTextContent(route.rule)
   expect(screen.getByRole('group', { name: 'Commands' })).not.toHaveTextContent('apt-get')
-  await userEvent.click(screen.getByRole('checkbox', { name: /Keep it open/ }))
+  await userEvent.click(screen.getByRole('checkbox', { name: /Keep the port open/ }))
   expect(screen.getByRole('group', { name: 'Commands' })).toHaveTextContent('apt-get')
   await press('Open 4789/udp on node3')
   expect(inputsOf('actions.run')).toMatchObject([

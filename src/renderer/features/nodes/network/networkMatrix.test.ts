@@ -49,7 +49,7 @@ describe('a network test', () => {
     ])
     const all = [broken('a', 'b'), broken('c', 'b'), broken('a', 'c')]
     expect(summarizeTest(testOf({ broken: all })).rest).toBe(' and 1 more lose all overlay traffic.')
-    expect(summarizeTest(testOf({ ways: {} })).lead).toBe('No direction could be tested.')
+    expect(summarizeTest(testOf({ ways: {} })).lead).toBe('No connection between nodes could be tested.')
   })
 
   it('shows the tested ports and latency in each cell, and marks untested cells', () => {

@@ -40,12 +40,12 @@ it('links to the share test for a manually entered share, but not for a saved on
   )
   const choice = await screen.findByRole('combobox', { name: 'Method: The volume db' })
   expect(choice).toHaveValue('The saved share team')
-  expect(screen.queryByRole('link', { name: 'Test it on the nodes' })).toBeNull()
+  expect(screen.queryByRole('link', { name: 'Test the share on the nodes' })).toBeNull()
   way = 'nfs'
   await userEvent.click(choice)
   await userEvent.click(await screen.findByRole('option', { name: 'An NFS share' }))
   await userEvent.type(await screen.findByLabelText('Value: The volume db'), 'nas:/db')
-  expect(screen.getByRole('link', { name: 'Test it on the nodes' })).toHaveAttribute(
+  expect(screen.getByRole('link', { name: 'Test the share on the nodes' })).toHaveAttribute(
     'href',
     '/c/c1/storage/%2Bnew?share=nas%3A%2Fdb',
   )

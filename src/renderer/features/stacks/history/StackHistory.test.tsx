@@ -36,7 +36,7 @@ it('shows the outcome of each revision and disables rollback to the current one'
   expect(rows[2]).toHaveTextContent('2Rolled back1 updated shop_web did not start.')
   expect(rows[3]).toHaveTextContent('4 created')
   expect(screen.getByRole('button', { name: 'Roll back to 3…' })).toHaveAccessibleDescription(
-    'This is the current revision. Use Redeploy to revert manual changes',
+    'This is the current revision. To revert manual changes, redeploy the stack',
   )
   expect(await accessibilityFindings()).toEqual([])
   expect(screen.getByRole('link', { name: 'Roll back to 1…' })).toHaveAttribute(

@@ -69,7 +69,7 @@ export const expectedErrors: Readonly<Record<string, readonly Expected[]>> = {
     ],
   ],
   memoryUnit: [['8:19', 'compose.size', 'memory is not a valid size: “5X”.']],
-  mergeText: [['5:5', 'compose.merge', '<< takes a mapping, or a list of mappings.']],
+  mergeText: [['5:5', 'compose.merge', 'The merge key (<<) takes a mapping, or a list of mappings.']],
   misplacedKey: [['5:5', 'compose.unknownKey', 'Unknown key replicas in services.web.']],
   misplacedTop: [['5:5', 'compose.unknownKey', 'Unknown key services in services.web.']],
   missingColon: [
@@ -198,7 +198,9 @@ export const expectedErrors: Readonly<Record<string, readonly Expected[]>> = {
   unknownTop: [['5:1', 'compose.unknownKey', 'Unknown key service in a stack file.']],
   variable: [['5:12', 'compose.variable', '${1} is not a valid variable reference.']],
   variableMissing: [['5:14', 'compose.variableMissing', 'The variable WHO has no value: tell who']],
-  variableType: [['6:17', 'compose.variableType', 'replicas becomes “many”, which is not a whole number.']],
+  variableType: [
+    ['6:17', 'compose.variableType', 'replicas expands to “many”, which is not a whole number.'],
+  ],
   version2: [
     ['1:10', 'compose.version', 'Version 2.4 is only for Docker Compose. Swarm supports 3.0 to 3.13.'],
   ],
