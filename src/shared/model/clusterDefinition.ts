@@ -1,0 +1,105 @@
+// A cluster definition holds everything except the data that is needed to recreate a swarm or one of its stacks.
+// New fields must be optional. Any other change requires a new `format`.
+import { z } from 'zod'
+import { transferredRevision } from './alwaysOn.ts'
+import { dataKind } from './backup.ts'
+import { definitionGap } from './definitionManifest.ts'
+import { registrySecret } from './registry.ts'
+
+const strings = z.record(z.string(), z.string())
+
+/** `id` is the ID in the original swarm, which service specs refer to. `spec` is the body of Docker's create request. */
+const savedObject = z.object({
+  id: z.string(),
+  name: z.string(),
+  stack: z.string().nullable(),
+  spec: z.record(z.string(), z.unknown()),
+})
+export type SavedObject = z.infer<typeof savedObject>
+
+const savedNode = z.object({
+  id: z.string(),
+  hostname: z.string(),
+  role: z.enum(['manager', 'worker']),
+  availability: z.string(),
+  address: z.string(),
+  os: z.string(),
+  architecture: z.string(),
+  labels: strings,
+})
+export type SavedNode = z.infer<typeof savedNode>
+
+/** Apps, managed databases and the proxy are services too. Their settings are in their labels. */
+const savedService = savedObject.extend({
+  /** The nodes that had a task of the service. */
+  nodeIds: z.array(z.string()),
+})
+export type SavedService = z.infer<typeof savedService>
+
+/** `value` is in base64. It is null if it was not saved, or if `spec.Driver` provides it. */
+const savedSecret = savedObject.extend({ value: z.string().nullable() })
+export type SavedSecret = z.infer<typeof savedSecret>
+
+/** One volume on one node. Unlike the options in a data backup's manifest, `options` includes passwords. */
+const savedVolume = z.object({
+  name: z.string(),
+  nodeId: z.string(),
+  driver: z.string(),
+  options: strings,
+  labels: strings,
+})
+export type SavedVolume = z.infer<typeof savedVolume>
+
+const savedData = z.object({
+  dataId: z.string(),
+  kind: dataKind,
+  /** The name of the volume or database service. */
+  name: z.string(),
+  services: z.array(z.string()),
+  /** The volume that held the data. Null for a database without a named volume. */
+  volume: z.string().nullable(),
+  nodeId: z.string().nullable(),
+  /** The path of the backup's manifest at the same destination. Null if the data has no backup. */
+  backup: z.string().nullable(),
+})
+export type SavedData = z.infer<typeof savedData>
+
+/** An image that no registry has. */
+const savedImage = z.object({
+  /** The reference in the service specs. */
+  image: z.string(),
+  services: z.array(z.string()),
+  /** The output of `docker save ID`, which has no tags. Null if the image was not saved. */
+  archive: z.object({ imageId: z.string(), path: z.string(), storedBytes: z.number() }).nullable(),
+})
+export type SavedImage = z.infer<typeof savedImage>
+
+export const clusterDefinition = z.object({
+  format: z.literal(1),
+  cluster: z.string(),
+  swarmId: z.string(),
+  /** Null for the whole cluster. A stack's definition includes the external objects that its services use. */
+  stack: z.string().nullable(),
+  createdAt: z.iso.datetime(),
+  nodes: z.array(savedNode),
+  /** Networks with swarm scope. Includes the ingress network and predefined networks, such as `host`, if a spec refers to them. */
+  networks: z.array(savedObject),
+  configs: z.array(savedObject),
+  secrets: z.array(savedSecret),
+  volumes: z.array(savedVolume),
+  services: z.array(savedService),
+  /** Files, variables and Git sources, oldest first. A stack deployed with the Docker CLI has no revisions. */
+  stacks: z.array(z.object({ name: z.string(), revisions: z.array(transferredRevision) })),
+  /** Automation rules. Parse each one with `automationRule`, because another release may have other action kinds. */
+  rules: z.array(z.looseObject({ id: z.string(), name: z.string() })),
+  /** Credentials and build secrets are saved only together with secret values. */
+  registries: z.array(z.object({ server: z.string(), username: z.string(), secret: registrySecret })),
+  /** `credentials` has the form `USER:TOKEN`. */
+  gitServers: z.array(z.object({ server: z.string(), credentials: z.string() })),
+  buildSecrets: z.array(z.object({ app: z.string(), values: strings })),
+  data: z.array(savedData),
+  images: z.array(savedImage),
+  /** Everything that was known to be missing when the definition was saved. */
+  gaps: z.array(definitionGap),
+})
+export type ClusterDefinition = z.infer<typeof clusterDefinition>

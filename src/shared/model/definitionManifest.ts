@@ -1,0 +1,51 @@
+// The parts of a cluster definition that contain no secrets, and that the pages may therefore show.
+import { z } from 'zod'
+import { fileProblem } from './backup.ts'
+
+/** Something that a rebuild needs and the backup does not have. */
+export const definitionGap = z.object({
+  kind: z.enum(['data', 'mount', 'secret', 'image', 'credentials', 'files', 'other']).catch('other'),
+  name: z.string(),
+  /** `missing` makes the backup incomplete. A `note` does not. */
+  severity: z.enum(['missing', 'note']),
+  message: z.string(),
+  hint: z.string(),
+})
+export type DefinitionGap = z.infer<typeof definitionGap>
+
+/** Stored unencrypted next to each definition, so that listing does not need the passphrase. */
+export const definitionManifest = z.object({
+  /** The format of the definition. Definitions from newer releases are listed, but never read or pruned. */
+  format: z.number().int(),
+  cluster: z.string(),
+  swarmId: z.string(),
+  /** Null for the whole cluster. */
+  stack: z.string().nullable(),
+  ruleId: z.string().optional(),
+  createdAt: z.iso.datetime(),
+  stacks: z.array(z.string()),
+  /** Hostnames. */
+  nodes: z.array(z.string()),
+  serviceCount: z.number().int(),
+  /** Whether the user agreed to save secret values. */
+  secretValues: z.boolean(),
+  /** The number of gaps with the severity `missing` when the definition was saved. */
+  missingCount: z.number().int(),
+  /** The paths of the data backups' manifests and of the image archives. */
+  backups: z.array(z.string()),
+  images: z.array(z.string()),
+  storedBytes: z.number(),
+  sha256: z.string(),
+  tested: z.object({ at: z.iso.datetime(), missingCount: z.number().int() }).optional(),
+})
+export type DefinitionManifest = z.infer<typeof definitionManifest>
+
+/** `path` is the path of the manifest at the destination. */
+export const definitionSummary = definitionManifest.extend({
+  destination: z.string(),
+  path: z.string(),
+  fileProblem: fileProblem.optional(),
+  /** The number of its data backups and images that are no longer at the destination. */
+  lostCount: z.number().int(),
+})
+export type DefinitionSummary = z.infer<typeof definitionSummary>
