@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import { clusterHealth } from '../../core/state/health/health.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
-import { requirementsOf, byId, serviceOf } from '../../../testing/services/swarmFixtures.ts'
+import { requirementsOf, byId, nodeOf, serviceOf, taskOf } from '../../../testing/services/swarmFixtures.ts'
 import { backupAt } from '../../../testing/backups/backupFixture.ts'
-import { computeCoverage, findNewestBackups } from './coverage.ts'
+import { computeCoverage, findDataNodes, findNewestBackups } from './coverage.ts'
 import { databaseStorage } from './databaseImages.ts'
 
 const withVolumes = (...volumes: string[]) =>
@@ -17,7 +17,7 @@ const postgres = (name: string, data: string, ...others: string[]) => {
   return serviceOf(name, { ...withVolumes(data, ...others), ...(database === null ? {} : { database }) })
 }
 const backup = (kind: 'volume' | 'postgres', name: string, createdAt: string) => ({
-  cluster: 'prod',
+  dataId: kind === 'volume' ? `volume:${name}@node1` : `database:${name}`,
   kind,
   name,
   createdAt,
@@ -32,7 +32,7 @@ test('dates a service by its least recently backed-up data, and lists services w
     serviceOf('scratch', { ...withVolumes('tmp'), labels: { 'swarmdeck.backup': 'false' } }),
     serviceOf('proxy'),
   ])
-  const backups = computeCoverage(services.values(), [
+  const backups = computeCoverage({ services, nodes: new Map() }, new Map(), [
     backup('postgres', 'db', '2026-12-22T03:00:00Z'),
     backup('postgres', 'db', '2026-12-23T03:00:00Z'),
     backup('postgres', 'archiving', '2026-12-23T03:00:00Z'),
@@ -50,6 +50,24 @@ test('dates a service by its least recently backed-up data, and lists services w
     ongoing.filter(({ kind }) => kind === 'notBackedUp').map(({ text }) => text)
   expect(findingTexts(clusterHealth(state))).toEqual([expect.stringMatching(/archiving.*wiki/)])
   expect(findingTexts(clusterHealth({ ...state, backups: null }))).toEqual([])
+})
+
+test.each([
+  ['volume:uploads@node1', ['node1'], true],
+  ['volume:uploads@id-node1', ['node1'], true],
+  ['volume:uploads@node1', ['node2'], false],
+  ['volume:uploads@node1', ['node1', 'node2'], false],
+  ['share:nas:/uploads', ['node1', 'node2'], true],
+])('a backup of %s covers a service on %j, also after the service stops: %s', (dataId, hosts, isCovered) => {
+  const state = {
+    services: byId([serviceOf('web', withVolumes('uploads'))]),
+    nodes: byId([nodeOf('node1'), nodeOf('node2')]),
+    tasks: byId(hosts.map((host, index) => taskOf(`web.${index + 1}`, host))),
+  }
+  const backups = [{ ...backup('volume', 'uploads', '2026-12-23T03:00:00Z'), dataId }]
+  const running = findDataNodes(state)
+  for (const nodes of [running, findDataNodes({ ...state, tasks: new Map() }, running)])
+    expect(computeCoverage(state, nodes, backups).get('id-web') !== null).toBe(isCovered)
 })
 
 test('picks the newest usable backup that belongs to this swarm', () => {

@@ -1,31 +1,60 @@
 // Determines which services have a backup of their node-local data, and adds that to the cluster state for
 // health findings and node failure forecasts.
-import { isUsable, type BackupManifest } from '../../../shared/model/backup.ts'
+import { isUsable } from '../../../shared/model/backup.ts'
 import type { NewestBackup } from '../../../shared/model/backupOverview.ts'
-import type { Service } from '../../../shared/model/service.ts'
-import type { ServiceBackups } from '../../core/state/clusterState.ts'
+import type { ClusterState, ServiceBackups } from '../../core/state/clusterState.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { BackupStore } from './backupTypes.ts'
 import { backupLabel } from './databaseImages.ts'
 import type { DestinationStore } from './destinationStore.ts'
-import { belongsTo, dataIdOfBackup, type Swarm } from './backupIdentity.ts'
+import { belongsTo, dataIdOf, dataIdOfBackup, type Swarm } from './backupIdentity.ts'
 
-type Backup = Pick<BackupManifest, 'kind' | 'name' | 'createdAt'>
+/** The IDs of the nodes that hold each service's local volumes, by service ID. */
+type DataNodes = ReadonlyMap<string, readonly string[]>
 
-/** @param backups this cluster's backups only */
-export function computeCoverage(services: Iterable<Service>, backups: readonly Backup[]): ServiceBackups {
-  const newest = new Map<string, string>()
-  for (const { kind, name, createdAt } of backups) {
-    const key = `${kind === 'volume' ? 'volume' : 'database'} ${name}`
-    if (createdAt > (newest.get(key) ?? '')) newest.set(key, createdAt)
+/** A service keeps its `previous` nodes while it has no running task, or while its tasks are not loaded. */
+export function findDataNodes(
+  { services, tasks }: Pick<ClusterState, 'services' | 'tasks'>,
+  previous?: DataNodes,
+): DataNodes {
+  const found = new Map<string, string[]>()
+  for (const { id, data } of services.values()) if (data.localVolumes.length > 0) found.set(id, [])
+  for (const { serviceId, nodeId, phase } of tasks.values())
+    if (nodeId !== null && phase === 'running') found.get(serviceId)?.push(nodeId)
+  return new Map([...found].map(([id, nodes]) => [id, nodes.length > 0 ? nodes : (previous?.get(id) ?? [])]))
+}
+
+/**
+ * Volumes with the same name hold different data on each node, so each node needs its own backup. If a service's
+ * nodes are unknown, a backup from any node counts.
+ */
+export function computeCoverage(
+  { services, nodes }: Pick<ClusterState, 'services' | 'nodes'>,
+  dataNodes: DataNodes,
+  backups: readonly NewestBackup[],
+): ServiceBackups {
+  const byName = Map.groupBy(
+    backups.toSorted((a, b) => b.createdAt.localeCompare(a.createdAt)),
+    ({ name }) => name,
+  )
+  const newest = (name: string, matches: (backup: NewestBackup) => boolean): string | null =>
+    byName.get(name)?.find(matches)?.createdAt ?? null
+  const newestOnNode = (volume: string, nodeId: string): string | null => {
+    const ids = [nodeId, nodes.get(nodeId)?.hostname ?? nodeId].map((node) =>
+      dataIdOf({ source: { kind: 'volume', volume, node }, name: volume, share: null }),
+    )
+    // A share that was created outside the service's spec looks like a local volume, but is the same on every node.
+    return newest(volume, ({ dataId }) => ids.includes(dataId) || dataId.startsWith('share:'))
   }
   const found = new Map<string, string | null>()
-  for (const { id, name, labels, data, database } of services) {
+  for (const { id, name, labels, data, database } of services.values()) {
     if (data.localVolumes.length === 0 || labels[backupLabel] === 'false') continue
-    const keys = data.localVolumes.map((volume) =>
-      volume === database?.dumpedVolume ? `database ${name}` : `volume ${volume}`,
-    )
-    const times = keys.map((key) => newest.get(key) ?? null)
+    const nodeIds = dataNodes.get(id) ?? []
+    const times = data.localVolumes.flatMap((volume) => {
+      if (volume === database?.dumpedVolume) return newest(name, ({ kind }) => kind !== 'volume')
+      if (nodeIds.length === 0) return newest(volume, ({ kind }) => kind === 'volume')
+      return nodeIds.map((nodeId) => newestOnNode(volume, nodeId))
+    })
     found.set(
       id,
       times.reduce((a, b) => (a === null || b === null ? null : a < b ? a : b)),
@@ -58,24 +87,26 @@ interface CoverageDeps {
   readonly serves: (connection: { readonly demo: boolean }) => boolean
 }
 
-/** Recomputes coverage whenever services or backups change. Returns a function that unsubscribes. */
+/** Recomputes coverage whenever services, tasks or backups change. Returns a function that unsubscribes. */
 export function publishCoverage({
   clusters,
   destinationStore: records,
   store,
   serves,
 }: CoverageDeps): () => void {
-  const lastInputs = new Map<string, readonly [services: unknown, copies: unknown]>()
+  const lastRuns = new Map<string, { inputs: readonly unknown[]; dataNodes: DataNodes }>()
   const update = (): void => {
     const backups = store.listCached()
     for (const connection of clusters.all().filter(serves)) {
       const { id } = connection
-      const services = clusters.snapshot(id)?.services
-      const [previousServices, previousBackups] = lastInputs.get(id) ?? []
-      if (services === undefined || (previousServices === services && previousBackups === backups)) continue
-      lastInputs.set(id, [services, backups])
-      const own = backups.filter((backup) => belongsTo(backup, connection) && isUsable(backup))
-      const found = computeCoverage(services.values(), own)
+      const state = clusters.snapshot(id)
+      if (state === null) continue
+      const inputs = [state.services, state.tasks, backups]
+      const last = lastRuns.get(id)
+      if (inputs.every((input, index) => input === last?.inputs[index])) continue
+      const dataNodes = findDataNodes(state, last?.dataNodes)
+      lastRuns.set(id, { inputs, dataNodes })
+      const found = computeCoverage(state, dataNodes, findNewestBackups(backups, connection))
       clusters.setBackups(id, found.size > 0 ? found : null)
     }
   }
