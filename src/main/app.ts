@@ -114,14 +114,16 @@ export async function createApp(deps: AppDeps): Promise<App> {
   const cluster = createClusterFeature(core)
   const setup = createSetupFeature(core, { run })
   const storage = createStorageFeature(core, { tools })
-  const backups = createBackupsFeature(core, {
-    tools: previewTools,
-    rules: (id) => lateBindings.automation.get().active(id),
-  })
   const stacks = createStacksFeature(core, {
     logins: registries.logins,
     profiles: storage.profiles,
     scaledByLoad: (id) => lateBindings.automation.get().scaledByLoad(id),
+  })
+  const backups = createBackupsFeature(core, {
+    tools: previewTools,
+    rules: (id) => lateBindings.automation.get().active(id),
+    allRules: (id) => lateBindings.automation.get().allRules(id),
+    stacks: stacks.stacks,
   })
   const images = createImagesFeature(core, {
     logins: registries.logins,

@@ -5,6 +5,8 @@ import type { Duplex } from 'node:stream'
 import { z } from 'zod'
 import { SHELL_HANDSHAKE_OSC } from '../../shared/text/shellHandshake.ts'
 import { shellLine } from '../../shared/text/shellQuote.ts'
+import { pathInContainer } from '../../shared/model/swarmObject.ts'
+import { getPath, listOf, textOf } from '../../shared/util/json.ts'
 import type { DemoTask } from '../objects.ts'
 import { hash32 } from '../random.ts'
 import { DockerApiError } from '../dockerApiError.ts'
@@ -93,11 +95,13 @@ export const execRoutes: readonly Route[] = [
     handle: (call) => {
       const exec = find(call.simulation.cluster, call.params[0] ?? '')
       if (exec.mark !== undefined && exec.task !== null) return startCommand(call, exec, exec.task)
-      const output = databaseOutput(exec.command.join(' ')) ?? Buffer.from(runHelperScript(call, exec))
+      const secret = readSecret(exec)
+      const output =
+        secret ?? databaseOutput(exec.command.join(' ')) ?? Buffer.from(runHelperScript(call, exec))
       call.response.writeHead(200, { 'Content-Type': 'application/vnd.docker.raw-stream' })
       call.response.end(framed(output))
-      // Any command other than `sh` exits with 127 (command not found).
-      exec.exitCode = exec.command[0] === 'sh' ? 0 : 127
+      // Any other command exits with 127 (command not found).
+      exec.exitCode = secret !== null || exec.command[0] === 'sh' ? 0 : 127
       return 'streamed'
     },
   },
@@ -119,6 +123,15 @@ export const execRoutes: readonly Route[] = [
     },
   },
 ]
+
+/** Simulates `cat` on a mounted secret. The demo stores no values, so the value is derived from the name. */
+function readSecret({ task, command: [program, path] }: Exec): Buffer | null {
+  if (program !== 'cat' || task === null || !hasShell(task)) return null
+  const secret = listOf(task.spec.ContainerSpec?.Secrets).find(
+    (each) => pathInContainer('secret', { target: textOf(getPath(each, 'File', 'Name')), mode: 0 }) === path,
+  )
+  return secret === undefined ? null : Buffer.from(`value of ${textOf(getPath(secret, 'SecretName'))}`)
+}
 
 function startCommand(
   { simulation: { cluster }, response }: RouteContext,

@@ -33,9 +33,14 @@ export const backUpData = describeAction(
     testEveryDays: z.number().int().min(0).max(365).optional(),
     /** What happens to tasks that write to a volume during its backup. Databases keep running while they are dumped. */
     meanwhile: z.enum(['run', 'pause', 'stop']).default('run'),
+    /** Adds secret values and saved credentials to the cluster definition. Requires empty `sources` and an encrypted destination. */
+    secretValues: z.boolean().optional(),
+    /** Adds the images that no registry has to the cluster definition, with the same requirements. */
+    images: z.boolean().optional(),
   }),
   {
     verb: () => 'Back up',
+    adminFields: ['secretValues'],
     repeats: true,
     labels: ({ sources, stack, destination }) => {
       const [first] = sources
@@ -65,6 +70,23 @@ export const testBackup = describeAction(z.object({ kind: z.literal('backup.test
     onVolume(name, `Testing the backup of ${name}`, 'test whether the backup can be restored'),
   commands: () => [],
 })
+
+/** Checks whether a cluster definition and its data backups are enough for a rebuild. `name` is for display. */
+export const testDefinition = describeAction(
+  z.object({
+    kind: z.literal('backup.testDefinition'),
+    destination: reference,
+    path: backupFields.copy,
+    name: reference,
+  }),
+  {
+    isShared: true,
+    verb: () => 'Test the backup of',
+    labels: ({ name }) =>
+      onVolume(name, `Testing the backup of ${name}`, 'test whether the backup is complete'),
+    commands: () => [],
+  },
+)
 
 export const restoreBackup = describeAction(
   z.object({

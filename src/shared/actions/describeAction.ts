@@ -56,6 +56,8 @@ export interface ActionDescription<Parsed, Input = Parsed> {
   readonly storesSecretsInRule?: boolean
   /** The minimum role. Default: operator. */
   readonly role?: Role
+  /** Boolean fields that only an admin may set to true. */
+  readonly adminFields?: readonly string[]
   /** Whether the action touches resources shared by all clusters. If so, cluster-scoped tokens are denied. */
   readonly isShared?: boolean
   /** Every resource that the action changes. If omitted or null, stack-scoped tokens are denied. */

@@ -84,6 +84,7 @@ const descriptions = [
   storage.unmountVolume,
   backups.backUpData,
   backups.testBackup,
+  backups.testDefinition,
   backups.restoreBackup,
   backups.removeBackups,
   cluster.initSwarm,
@@ -136,8 +137,10 @@ export const mayRepeat = (input: ActionInput): boolean => getDescription(input).
 export const storesSecretsInRule = (input: ActionInput): boolean =>
   getDescription(input).storesSecretsInRule === true
 
-export const getRequiredRole = (input: Pick<ActionInput, 'kind'>): Role =>
-  getDescription(input).role ?? 'operator'
+export function getRequiredRole(input: Pick<ActionInput, 'kind'>): Role {
+  const { role = 'operator', adminFields = [] } = getDescription(input)
+  return adminFields.some((field) => Reflect.get(input, field) === true) ? 'admin' : role
+}
 
 export const getRequiredAccess = (actions: readonly Pick<ActionInput, 'kind'>[]): AccessRequirement => ({
   role: highestRole(actions.map(getRequiredRole)),

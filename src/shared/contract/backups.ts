@@ -4,6 +4,7 @@ import { backUpData } from '../actions/backups.ts'
 import { reference } from '../actions/describeAction.ts'
 import { backupDestination, destinationDraft, destinationName } from '../model/backupDestination.ts'
 import { backupOverview, destinationState, newestBackup } from '../model/backupOverview.ts'
+import { definitionSummary } from '../model/definitionManifest.ts'
 import { consequence } from '../model/operation.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream } from './define.ts'
@@ -19,6 +20,14 @@ export const backupsContract = {
   read: stream('latest', onConnection, backupOverview),
   /** The newest usable backup of each volume and database, from the last listing of the destinations. Contacts no server. */
   newest: query(onConnection, z.array(newestBackup)),
+  /**
+   * The cluster definitions of all swarms, newest first. Cluster-scoped tokens see only this swarm's definitions.
+   * Unavailable destinations are skipped, unless `destination` names one.
+   */
+  definitions: query(
+    onConnection.extend({ destination: destinationName.optional() }),
+    z.array(definitionSummary),
+  ),
   /** Lists the backups that the rule's next run would delete. `nextAt` is null if the rule has no schedule. */
   previewRetention: query(
     onConnection.extend({

@@ -102,6 +102,18 @@ export function toolsWith(overrides: Partial<AllTools>): AllTools {
       remove: unexpected('a backup'),
     },
     backupKeys: { get: () => null, save: async () => {}, forget: () => {} },
+    readSettings: unexpected('the settings for a cluster definition'),
+    definitions: {
+      isEncrypted: () => false,
+      list: unexpected('a cluster definition'),
+      listSeries: unexpected('a cluster definition'),
+      read: unexpected('a cluster definition'),
+      readImage: unexpected('a cluster definition'),
+      add: unexpected('a cluster definition'),
+      addImage: unexpected('a cluster definition'),
+      recordTest: unexpected('a cluster definition'),
+      remove: unexpected('a cluster definition'),
+    },
     copies: {
       add: unexpected('a data backup to save'),
       read: unexpected('a data backup to read'),

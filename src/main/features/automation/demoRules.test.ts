@@ -43,6 +43,8 @@ test('the demo has rules, runs and backups that stay apart from real ones and en
   let reading: BackupOverview | undefined
   for await (reading of client.backups.read({ connectionId })) if (reading.ended) break
   expect(reading?.data.find(({ name }) => name === 'auth_db')?.copies).toHaveLength(2)
+  const complete = { stack: null, missingCount: 0, lostCount: 0 }
+  expect(await client.backups.definitions({ connectionId })).toMatchObject([complete, complete])
   const samples = await rules()
   expect(samples).toHaveLength(5)
   expect(Object.fromEntries(samples.map(({ name, last }) => [name, last?.outcome]))).toMatchObject({

@@ -120,6 +120,10 @@ export function openDemoRules({ deps, clusters, self, work }: Core, handlers: Ha
     },
     backups: {
       ...handlers.backups,
+      definitions: async (input, context) => {
+        await start(input.connectionId)?.ran
+        return handlers.backups.definitions(input, context)
+      },
       async *read(input, context) {
         await start(input.connectionId)?.ran
         yield* handlers.backups.read(input, context)

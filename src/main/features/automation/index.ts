@@ -159,6 +159,7 @@ export function createAutomationFeature(
     failures: (connectionId: string): Failure[] => automation.failures(connectionId).map(describeFailure),
     followed: () => automation.followed(),
     active: (connectionId?: string) => automation.active(connectionId),
+    allRules: (connectionId: string) => ruleStore.rules(connectionId).map(({ rule }) => rule),
     countEnabled: (connectionId: string) =>
       ruleStore.rules(connectionId).filter(({ rule }) => rule.on).length,
     /** Runs at shutdown, before running work is canceled, so that no rule starts. */

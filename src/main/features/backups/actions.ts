@@ -1,5 +1,6 @@
 import { defineAction } from '../../core/actions/defineAction.ts'
 import { createBackups } from './createBackups.ts'
+import { testDefinition } from './definitions/testDefinition.ts'
 import { previewBackup } from './previewBackup.ts'
 import { previewRestore } from './previewRestore.ts'
 import { previewRemoval, removeBackups } from './removeBackups.ts'
@@ -15,6 +16,7 @@ const remove = defineAction<'backup.remove', BackupTools>({ preview: previewRemo
 export const backupActions = {
   'backup.create': create,
   'backup.test': test,
+  'backup.testDefinition': testDefinition,
   'backup.restore': restore,
   'backup.remove': remove,
 }

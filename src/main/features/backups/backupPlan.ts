@@ -51,8 +51,8 @@ export interface VolumeItem {
 export type BackupItem =
   | { readonly kind: 'database'; readonly data: ClusterData; readonly service: Service }
   | VolumeItem
-  /** Data that cannot be read. */
-  | { readonly kind: 'missing'; readonly name: string; readonly error: AppError }
+  /** Data that cannot be read. `nodeId` is set if the item stands for all volumes of a node. */
+  | { readonly kind: 'missing'; readonly name: string; readonly nodeId?: string; readonly error: AppError }
 
 export interface BackupPlan {
   readonly items: readonly BackupItem[]
@@ -293,9 +293,12 @@ function checkUnreadNodes(
     if (node.error === null) continue
     const isDown = context.state.nodes.get(node.nodeId)?.state === 'down'
     if ((isAllData && !isDown) || mayHoldData(node.nodeId, services, context))
-      failed.push(
-        missingItem(`volumes of ${node.hostname}`, unreadableNodeError(node, node.error, context.state)),
-      )
+      failed.push({
+        kind: 'missing',
+        name: `volumes of ${node.hostname}`,
+        nodeId: node.nodeId,
+        error: unreadableNodeError(node, node.error, context.state),
+      })
     else if (isAllData) skippedNodes.push(node.hostname)
   }
   return { failed, skippedNodes }

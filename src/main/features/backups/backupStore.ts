@@ -199,6 +199,8 @@ export function createBackupStore({
   }
 
   return {
+    open,
+    passphraseOf,
     listCached,
     add: async (destination, backup, data, signal) => {
       const { encrypted } = destinations.find(destination)

@@ -1,5 +1,6 @@
 // Interfaces to stored backups. `BackupStore` covers all swarms, and `ScopedBackups` is one caller's view of it.
 import type { BackupManifest, FileProblem, RetentionPolicy } from '../../../shared/model/backup.ts'
+import type { BackupStorage } from './storage/storage.ts'
 
 /** The fields that are known before the data is read. If `dataId` is omitted, it is derived from the others. */
 export type NewBackup = Pick<
@@ -33,6 +34,9 @@ interface BackupAccess {
 }
 
 export interface BackupStore extends BackupAccess {
+  readonly open: (destination: string, signal: AbortSignal) => Promise<BackupStorage>
+  /** Errors: `backup.destinationRefused` if no passphrase is stored. */
+  readonly passphraseOf: (destination: string) => string
   add(
     destination: string,
     backup: NewBackup & { readonly swarmId: string; readonly dataId: string; readonly ruleId?: string },

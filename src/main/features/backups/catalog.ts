@@ -14,6 +14,8 @@ import { findBackupProblems, type BackupProblem } from './backupStatus.ts'
 import type { StoredBackup } from './backupTypes.ts'
 import { publishCoverage } from './coverage.ts'
 import { cleanUpInterrupted } from './cleanUpInterrupted.ts'
+import { createDefinitionStore } from './definitions/definitionStore.ts'
+import { readSettings, type SettingsDeps } from './definitions/readSettings.ts'
 import { createDestinationStore } from './destinationStore.ts'
 import { maskError } from './destinationPrivacy.ts'
 import { Destinations } from './destinations.ts'
@@ -31,7 +33,7 @@ const PROBLEM_TITLES: Readonly<Record<BackupProblem['state'], (name: string) => 
   undersized: (name) => `A backup of ${name} is empty or much smaller than before`,
 }
 
-export interface BackupsFeatureDeps {
+export interface BackupsFeatureDeps extends Pick<SettingsDeps, 'stacks' | 'allRules'> {
   readonly tools: GetTools
   /** The rules of one cluster, or of all clusters if no id is given. */
   readonly rules: (connectionId?: string) => readonly ScheduledRule[]
@@ -49,9 +51,10 @@ interface ScheduledRule {
 
 export function openCatalog(
   { deps, store, clusters, openHost }: Core,
-  { tools, rules }: BackupsFeatureDeps,
+  { tools, rules, stacks, allRules }: BackupsFeatureDeps,
   database: DatabaseSync,
   serves: (connection: { readonly demo: boolean }) => boolean,
+  fixedPassphrase?: string,
 ) {
   const destinationStore = createDestinationStore(database)
   const destinations = new Destinations({
@@ -60,10 +63,19 @@ export function openCatalog(
     openHost,
     homeDir: deps.homeDir,
     fetch: deps.fetch ?? fetch,
+    fixedPassphrase,
   })
   const backupStore = createBackupStore({ destinationStore, destinations, log: deps.log })
+  const definitions = createDefinitionStore({
+    backupStore,
+    isEncrypted: (destination) =>
+      destinationStore.list().some(({ name, encrypted }) => name === destination && encrypted),
+    log: deps.log,
+  })
   const extendTools = (common: ActionTools): BackupTools => ({
     ...common,
+    definitions,
+    readSettings: (request) => readSettings(request, { ...common, stacks, allRules, secrets: store.secrets }),
     copies: createScopedBackups(
       { store: backupStore, swarm: () => clusters.connection(common.connection.id), log: deps.log },
       common.caller,

@@ -3,6 +3,7 @@
 import type { ActionTools } from '../../core/actions/tools.ts'
 import type { Log } from '../../core/deps.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
+import { removeAbandonedReaders } from './definitions/readSecretValues.ts'
 import { removeAbandonedStaging } from './restoreStaging.ts'
 import { cleanUpScratch } from './scratchContainers.ts'
 
@@ -37,6 +38,8 @@ export function cleanUpInterrupted(
           .nodeHost(node.id, signal)
           .then(async (host) => {
             await cleanUpScratch(await host.engine(signal), signal)
+            if (node.id === state.info?.nodeId)
+              await removeAbandonedReaders(await host.engine(signal), signal)
             return removeAbandonedStaging(host, nodeTools.logins, signal)
           })
           .catch((error: unknown) =>

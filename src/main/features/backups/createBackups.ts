@@ -16,6 +16,7 @@ import { waitUntil } from '../../core/jobs/waitUntil.ts'
 import { nameOf, type BackupAction, type BackupItem, type BackupPlan } from './backupPlan.ts'
 import { backUpVolume, type BackupContext } from './backUpVolume.ts'
 import type { StoredBackup, NewBackup } from './backupTypes.ts'
+import { createDefinitionSteps, planDefinition } from './definitions/captureDefinition.ts'
 import { dumpDatabase } from './dumpDatabase.ts'
 import { describeMount } from './findData.ts'
 import { finishBackup } from './finishBackup.ts'
@@ -39,7 +40,10 @@ export async function createBackups(
 ): Promise<AcceptedAction> {
   const { tools } = context
   const plan = await readPlan(action, context)
-  checkNotEmpty(plan)
+  const series = await planDefinition(action, context)
+  if (series === null) checkNotEmpty(plan)
+  const written = new Set<string>()
+  const definition = series && createDefinitionSteps({ action, plan, series, written }, tools)
   const { items } = plan
   let bytes = 0
   const unpauseCommands = new Map<string, string>()
@@ -70,6 +74,7 @@ export async function createBackups(
       const backup = yield* backUp(item, { ...shared, steps }, signal)
       bytes += backup.bytes
       const notes = yield* finishBackup(backup, action, { tools, steps }, signal)
+      written.add(backup.path)
       const size = `${formatPreciseBytes(backup.bytes)}, ${formatPreciseBytes(backup.storedBytes)} compressed`
       const log = abandoned === undefined ? [] : [abandoned.message]
       return { state: 'done', detail: [size, ...notes].join('; '), log } as const
@@ -84,10 +89,19 @@ export async function createBackups(
       log: names.map((each) => `Not backed up: ${each}`),
     }),
   }))
-  const name = items.length === 1 ? nameOf(items[0]) : pluralize(items.length, 'item')
-  const formatSummary = (done: number): string =>
+  const name =
+    items.length === 0
+      ? (action.stack ?? 'all data')
+      : items.length === 1
+        ? nameOf(items[0])
+        : pluralize(items.length, 'item')
+  const batch = definition === null ? backups : [definition.read, ...backups, definition.save]
+  const formatSummary = (): string =>
     [
-      `Backed up ${done === 1 && items.length === 1 ? name : `${done} of ${pluralize(items.length, 'item')}`}${bytes === 0 ? '' : ` (${formatPreciseBytes(bytes)})`}`,
+      items.length === 0
+        ? 'There is no data to back up'
+        : `Backed up ${written.size === 1 && items.length === 1 ? name : `${written.size} of ${pluralize(items.length, 'item')}`}${bytes === 0 ? '' : ` (${formatPreciseBytes(bytes)})`}`,
+      ...(definition === null ? [] : [definition.describe()]),
       ...omissions.map(({ summary }) => summary),
     ].join('; ')
   return {
@@ -95,7 +109,7 @@ export async function createBackups(
     follow: {
       kind: 'steps',
       run: (steps, signal) =>
-        runBatch([...backups, ...reports], formatSummary, steps, signal, { sequential: true }),
+        runBatch([...batch, ...reports], formatSummary, steps, signal, { sequential: true }),
     },
     warnings: [],
     undo: null,
@@ -144,7 +158,10 @@ export function checkNotEmpty(plan: BackupPlan): void {
     omissions.length > 0
       ? `.${omissions.join('')}`
       : ': no volume is in use, and no supported database is running.'
-  throw new AppError('input.invalid', `There is nothing to back up${reason}`, { field: 'sources' })
+  throw new AppError('input.invalid', `There is nothing to back up${reason}`, {
+    field: 'sources',
+    hint: 'Services without data are saved only to a destination with a passphrase.',
+  })
 }
 
 /** Starts over if the connection broke in the middle, because a partial backup is useless. */

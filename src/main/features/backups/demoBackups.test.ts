@@ -64,6 +64,7 @@ test('backs up all data, then tests, restores and removes backups', async () => 
     '2 databases are dumped while running: auth_db and shop_cache.',
     '3 volumes are copied: monitoring_prometheus and shop_search-index.',
     'monitoring_prometheus and shop_search keep running.',
+    'Only data is saved, because disk is not encrypted.',
     'The backups go to disk.',
     'No existing backup is deleted.',
   ])

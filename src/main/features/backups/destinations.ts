@@ -25,6 +25,8 @@ interface DestinationsDeps {
   readonly openHost: OpenHost
   readonly homeDir: string
   readonly fetch: typeof fetch
+  /** Replaces the stored passphrases in the demo, whose destination can have the same name as a real destination. */
+  readonly fixedPassphrase?: string | undefined
 }
 
 /** Distinguishes the backup folder from the empty mount point of an unmounted disk. */
@@ -67,7 +69,7 @@ export class Destinations {
 
   /** Encrypts new backups and decrypts existing ones. Null if no passphrase is stored. */
   passphrase(name: string): string | null {
-    return this.#deps.secrets.get(owners.destinationPassphrase(name))
+    return this.#deps.fixedPassphrase ?? this.#deps.secrets.get(owners.destinationPassphrase(name))
   }
 
   /**

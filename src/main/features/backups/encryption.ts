@@ -7,6 +7,7 @@ import { Worker } from 'node:worker_threads'
 import { raceAgainst } from '../../../shared/util/raceAgainst.ts'
 import { resolveWorkerFile } from '../../core/platform/resolveWorkerFile.ts'
 import { StreamMonitor } from './compression.ts'
+import { cryptDemoData, DEMO_PASSPHRASE } from './demoEncryption.ts'
 
 type Bytes = AsyncIterable<Uint8Array>
 
@@ -22,6 +23,10 @@ export async function* cryptStream(
   signal: AbortSignal,
 ): Bytes {
   signal.throwIfAborted()
+  if (passphrase === DEMO_PASSPHRASE) {
+    yield await cryptDemoData(direction, data, toError)
+    return
+  }
   const thread = new Worker(resolveWorkerFile('ageWorker', join(import.meta.dirname, 'ageWorker.ts')))
   const exited = once(thread, 'exit').then(() => {
     throw new Error('The backup encryption thread exited.')

@@ -33,6 +33,8 @@ interface BackupHandlerDeps {
   readonly findRulesUsing: (destination: string) => readonly string[]
 }
 
+const LIST_TIMEOUT_MS = 30_000
+
 export function backupsHandlers(deps: BackupHandlerDeps): Handlers['backups'] {
   const { clusters, audit, destinationStore: store, destinations, backupStore } = deps
   const recordAudit = (
@@ -108,6 +110,21 @@ export function backupsHandlers(deps: BackupHandlerDeps): Handlers['backups'] {
     },
     newest: async ({ connectionId }) =>
       findNewestBackups(backupStore.listCached(), clusters.connection(connectionId)),
+    definitions: async ({ connectionId, destination }, { signal, caller }) => {
+      const swarm = clusters.connection(connectionId)
+      const { definitions } = deps.tools(swarm)
+      const deadline = AbortSignal.any([signal, AbortSignal.timeout(LIST_TIMEOUT_MS)])
+      // The error of a skipped destination is saved as its problem.
+      const lists = await Promise.all(
+        destination === undefined
+          ? store.list().map(({ name }) => definitions.list(name, deadline).catch(() => []))
+          : [definitions.list(destination, signal)],
+      )
+      return lists
+        .flat()
+        .filter((each) => (caller.access?.clusters ?? null) === null || belongsTo(each, swarm))
+        .sort((a, b) => b.createdAt.localeCompare(a.createdAt))
+    },
     previewRetention: async ({ connectionId, ruleId, nextAt, action }, { signal, caller }) => {
       const connection = clusters.connection(connectionId)
       const engine = await clusters.engine(connectionId, signal)
@@ -122,11 +139,8 @@ export function backupsHandlers(deps: BackupHandlerDeps): Handlers['backups'] {
         },
         { ...caller, ruleId },
       )
-      return previewRetention(action, {
-        engine,
-        tools: { ...deps.tools(connection), copies: ruleBackups },
-        signal,
-      })
+      const tools = { ...deps.tools(connection), caller: { ...caller, ruleId }, copies: ruleBackups }
+      return previewRetention(action, { engine, tools, signal }, runsAt)
     },
     acceptSize: async ({ connectionId, dataId }, { signal, caller }) => {
       const connection = clusters.connection(connectionId)

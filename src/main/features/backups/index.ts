@@ -7,6 +7,7 @@ import type { Core } from '../../core/core.ts'
 import { openMemoryDatabase } from '../../core/store/database.ts'
 import { bindTools } from '../../core/actions/defineAction.ts'
 import { MARKER_FILE } from './destinations.ts'
+import { DEMO_PASSPHRASE } from './demoEncryption.ts'
 import { backupActions } from './actions.ts'
 import { openCatalog, type BackupsFeatureDeps } from './catalog.ts'
 
@@ -33,12 +34,12 @@ export function createBackupsFeature(core: Core, featureDeps: BackupsFeatureDeps
   const real = openCatalog(core, featureDeps, store.database, (connection) => !isSeparate(connection))
   const openDemo = () => {
     const database = openMemoryDatabase()
-    const catalog = openCatalog(core, featureDeps, database, isSeparate)
+    const catalog = openCatalog(core, featureDeps, database, isSeparate, DEMO_PASSPHRASE)
     const path = mkdtempSync(join(tmpdir(), 'swarmdeck-demo-backups-'))
     // Synchronous, because the action that needs the destination may already be running.
     writeFileSync(join(path, MARKER_FILE), '')
     const place = { kind: 'folder', path } as const
-    catalog.book.save({ name: DEMO_DESTINATION, place, encrypted: false, seenAt: null, problem: null })
+    catalog.book.save({ name: DEMO_DESTINATION, place, encrypted: true, seenAt: null, problem: null })
     const close = (): Promise<void> => {
       try {
         rmSync(path, { recursive: true, force: true })
@@ -56,6 +57,7 @@ export function createBackupsFeature(core: Core, featureDeps: BackupsFeatureDeps
     ...real.handlers,
     read: (input, context) => catalogOf(input.connectionId).handlers.read(input, context),
     newest: async (input, context) => catalogOf(input.connectionId).handlers.newest(input, context),
+    definitions: async (input, context) => catalogOf(input.connectionId).handlers.definitions(input, context),
     previewRetention: async (input, context) =>
       catalogOf(input.connectionId).handlers.previewRetention(input, context),
     acceptSize: async (input, context) => catalogOf(input.connectionId).handlers.acceptSize(input, context),

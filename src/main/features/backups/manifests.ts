@@ -1,6 +1,8 @@
 // Reads and writes manifests. They are not encrypted, so they must hold no user data.
 import { AppError, type ErrorCode } from '../../../shared/errors.ts'
 import { backupManifest, type BackupManifest, type RestoreTest } from '../../../shared/model/backup.ts'
+import type { DefinitionManifest } from '../../../shared/model/definitionManifest.ts'
+import { isContentPath } from './definitions/definitionPaths.ts'
 import { cryptStream } from './encryption.ts'
 import type { BackupStorage } from './storage/storage.ts'
 
@@ -20,7 +22,7 @@ export const isDataPath = (path: string): boolean => DATA_NAME.test(path.slice(p
 export function writeManifest(
   storage: BackupStorage,
   path: string,
-  manifest: BackupManifest,
+  manifest: BackupManifest | DefinitionManifest,
   signal: AbortSignal,
 ): Promise<void> {
   async function* text(): AsyncIterable<Uint8Array> {
@@ -93,7 +95,7 @@ export async function canDecryptExistingBackups(
   signal: AbortSignal,
 ): Promise<boolean> {
   const files = (await storage.list('', signal))
-    .filter(({ path }) => isDataPath(path) && path.endsWith('.age'))
+    .filter(({ path }) => isContentPath(path) || (isDataPath(path) && path.endsWith('.age')))
     .sort((a, b) => b.changedAt.getTime() - a.changedAt.getTime())
   // Try each cluster's newest and oldest backup, because passphrases can differ between clusters and over time.
   const byCluster = Map.groupBy(files, ({ path }) => path.slice(0, path.indexOf('/')))

@@ -9,6 +9,8 @@ import { isStoppable } from './backUpVolume.ts'
 import type { StoredBackup } from './backupTypes.ts'
 import { checkNotEmpty, describeOmissions } from './createBackups.ts'
 import { dataIdOf, dataIdOfBackup } from './backupIdentity.ts'
+import { planDefinition } from './definitions/captureDefinition.ts'
+import { describeDefinition, predictExpiredDefinitions } from './definitions/previewDefinition.ts'
 import { readPlan } from './readDataInventory.ts'
 import type { BackupTools } from './backupTools.ts'
 
@@ -20,10 +22,11 @@ export async function previewBackup(
   context: ActionContext<BackupTools>,
 ): Promise<PreviewBody> {
   const plan = await readPlan(action, context)
-  checkNotEmpty(plan)
+  const hasDefinition = (await planDefinition(action, context)) !== null
+  if (!hasDefinition) checkNotEmpty(plan)
   const { items } = plan
   const subject =
-    items.length === 1
+    items.length === 1 && !hasDefinition
       ? nameOf(items[0])
       : action.sources.length === 0
         ? (action.stack ?? 'all data')
@@ -32,7 +35,11 @@ export async function previewBackup(
     subject,
     title: `Back up ${subject}?`,
     intro: '',
-    consequences: [...describePlan(plan, action), ...(await describeDestination(items, action, context))],
+    consequences: [
+      ...describePlan(plan, action),
+      ...describeDefinition(action, hasDefinition, context.tools),
+      ...(await describeDestination(items, action, context)),
+    ],
     confirm: `Back up ${subject}`,
     destructive: false,
     typedName: null,
@@ -134,10 +141,14 @@ const dataIdsOf = (items: readonly BackupItem[]): string[] =>
 export async function previewRetention(
   action: BackupAction,
   context: ActionContext<BackupTools>,
+  runsAt: Date,
 ): Promise<Consequence> {
   const { items } = await readPlan(action, context)
   const { destination, keep } = action
-  const deleted = await context.tools.copies.wouldDelete(destination, dataIdsOf(items), keep, context.signal)
+  const deleted = [
+    ...(await context.tools.copies.wouldDelete(destination, dataIdsOf(items), keep, context.signal)),
+    ...(await predictExpiredDefinitions(action, context, runsAt)),
+  ]
   return deleted.length === 0
     ? consequence('ok', 'The next run deletes no existing backup.')
     : consequence(
@@ -150,16 +161,21 @@ export async function previewRetention(
 /** Reports whether the destination responds, the size of the previous backups, and the backups to be deleted. */
 async function describeDestination(
   items: readonly BackupItem[],
-  { destination, keep }: BackupAction,
-  { tools, signal }: ActionContext<BackupTools>,
+  action: BackupAction,
+  context: ActionContext<BackupTools>,
 ): Promise<Consequence[]> {
+  const { destination, keep } = action
+  const { tools, signal } = context
   const dataIds = dataIdsOf(items)
   try {
     const backups = await tools.copies.listOwn(destination, signal)
     const newest = new Map(backups.toReversed().map((backup) => [dataIdOfBackup(backup), backup.storedBytes]))
     const bytes = dataIds.reduce((sum, id) => sum + (newest.get(id) ?? 0), 0)
     const size = bytes === 0 ? '' : `The previous backups used ${formatPreciseBytes(bytes)}.`
-    const deleted = await tools.copies.wouldDelete(destination, dataIds, keep, signal)
+    const deleted = [
+      ...(await tools.copies.wouldDelete(destination, dataIds, keep, signal)),
+      ...(await predictExpiredDefinitions(action, context)),
+    ]
     return [consequence('ok', `The backups go to ${destination}.`, size), describeDeletions(deleted)]
   } catch (error) {
     if (signal.aborted || !(error instanceof AppError)) throw error
@@ -167,7 +183,9 @@ async function describeDestination(
   }
 }
 
-function listDeletions(deleted: readonly StoredBackup[]): string {
+type Deletion = Pick<StoredBackup, 'name' | 'createdAt'>
+
+function listDeletions(deleted: readonly Deletion[]): string {
   const groups = [...Map.groupBy(deleted, ({ name }) => name)].map(([name, backups]) => {
     const times = backups
       .map(({ createdAt }) => createdAt)
@@ -180,7 +198,7 @@ function listDeletions(deleted: readonly StoredBackup[]): string {
   return groups.join(' ')
 }
 
-function describeDeletions(deleted: readonly StoredBackup[]): Consequence {
+function describeDeletions(deleted: readonly Deletion[]): Consequence {
   if (deleted.length === 0) return consequence('ok', 'No existing backup is deleted.')
   return consequence(
     'warn',

@@ -26,7 +26,7 @@ export function otherMounts(raw: unknown): OtherMount[] {
   )
 }
 
-async function* readInventory(
+export async function* readInventory(
   deps: ReadVolumesDeps,
   includeSizes: boolean,
   signal: AbortSignal,

@@ -6,6 +6,7 @@ import { consequence, pluralize, formatList } from '../../core/actions/consequen
 import type { ActionContext, PreviewBody } from '../../core/actions/defineAction.ts'
 import { runBatch } from '../../core/actions/runBatch.ts'
 import { seriesIdOf } from './backupIdentity.ts'
+import { isDefinitionPath } from './definitions/definitionPaths.ts'
 import { findProtectedBackups } from './retention.ts'
 import type { BackupTools } from './backupTools.ts'
 
@@ -69,6 +70,15 @@ export async function previewRemoval(
       ...(
         await Promise.all(destinations.map((destination) => getRemovalWarnings(destination, action, context)))
       ).flat(),
+      ...(action.copies.some(({ copy }) => isDefinitionPath(copy))
+        ? [
+            consequence(
+              'warn',
+              'Services cannot be rebuilt from a deleted cluster definition.',
+              'Its secret values and images are deleted too. Its data backups stay.',
+            ),
+          ]
+        : []),
       consequence('ok', 'The data in the cluster is not affected.'),
     ],
     confirm: `Remove ${subject}`,
@@ -87,8 +97,10 @@ export async function removeBackups(
     ([destination, copies]) => ({
       title: `Remove ${pluralize(copies.length, 'backup')} from ${destination}`,
       run: async (signal: AbortSignal) => {
+        const paths = copies.map(({ copy }) => copy)
+        await tools.definitions.remove(destination, paths.filter(isDefinitionPath), signal)
         await tools.copies.remove(
-          copies.map(({ copy: path }) => ({ destination, path })),
+          paths.flatMap((path) => (isDefinitionPath(path) ? [] : { destination, path })),
           signal,
         )
         return { state: 'done', detail: 'Removed' } as const

@@ -131,6 +131,7 @@ export const routes: readonly Route[] = [
   route('GET', '/api/backups', 'List volumes and databases with their backups', backups.list),
   route('POST', '/api/backups/accept-size', 'Accept an unusually small backup',
     call('backups', 'acceptSize', { body: z.object({ dataId: z.string() }) })),
+  route('GET', '/api/backups/definitions', 'List the saved cluster definitions', call('backups', 'definitions')),
   route('GET', '/api/backups/destinations', 'List backup destinations', call('backups', 'destinations')),
   route('POST', '/api/backups/destinations', 'Add a backup destination',
     call('backups', 'saveDestination', { body: destinationDraft, fixed: { isNew: true }, status: 201 })),

@@ -7,6 +7,7 @@ import type { AutomationState } from '../../../shared/model/automation.ts'
 import type { DataSource } from '../../../shared/model/backup.ts'
 import { isAvailable, type DataWithBackups } from '../../../shared/model/backupOverview.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
+import { useConnections } from '../../api/cluster.ts'
 import { errorData } from '../../api/followStream.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
@@ -83,6 +84,8 @@ interface BackupValues {
   readonly sources: readonly DataSource[]
   readonly stack: string | undefined
   readonly meanwhile: ServiceMode
+  readonly secretValues: boolean
+  readonly images: boolean
   readonly deletesOlder: boolean
   readonly copies: string | number
   readonly days: string | number
@@ -94,6 +97,9 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
   const initial = editing?.action
   const { reading, error, again: refresh } = useBackups(connectionId)
   const demoBlock = useDemoDisabledReason(connectionId)
+  const role =
+    useConnections().list?.find(({ connection }) => connection.id === connectionId)?.connection.role ??
+    'admin'
   const [isAdding, setAdding] = useState(false)
   const form = useFormState<BackupValues>({
     initial: {
@@ -101,6 +107,9 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
       sources: initial?.sources ?? [],
       stack: initial?.stack,
       meanwhile: initial?.meanwhile ?? 'run',
+      secretValues: initial?.secretValues ?? false,
+      // Editing a rule must not add images to its backups unless the user selects them.
+      images: initial?.images ?? !initial?.destination,
       deletesOlder: false,
       copies: initial?.keep?.copies ?? 7,
       days: initial?.keep?.days ?? 0,
@@ -133,6 +142,13 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
   const defaultDestination =
     destinations.find(({ problem, copies: count }) => isAvailable(problem) && count > 0) ?? destinations[0]
   const destination = chosen ?? defaultDestination?.name ?? ''
+  // If the destinations could not be read, a rule keeps its options.
+  const isEncrypted =
+    destinations.find(({ name }) => name === destination)?.encrypted ??
+    Boolean(initial?.secretValues || initial?.images)
+  const hasDefinition = isEncrypted && (selection.kind === 'stack' || selectedSources.length === 0)
+  const secretValues = (hasDefinition && form.values.secretValues) || undefined
+  const images = (hasDefinition && form.values.images) || undefined
   const keep = useMemo(
     () =>
       isIntegerInRange(copies, 1, 1000) && isIntegerInRange(days, 0, 3650) ? { copies, days } : undefined,
@@ -152,8 +168,10 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
       ...(reportedServices.length === 0 ? {} : { reportedServices }),
       destination,
       meanwhile,
+      secretValues,
+      images,
     }),
-    [selection, selectedSources, reportedServices, destination, meanwhile],
+    [selection, selectedSources, reportedServices, destination, meanwhile, secretValues, images],
   )
   // Omit `keep` when previewing a new rule, because the rule has no old backups to delete yet.
   const actions = useMemo<readonly [ActionInput]>(
@@ -184,11 +202,9 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
       </div>
     )
   if (!areSourcesLoaded) return <LoadingRows label="Looking for data" rows={3} />
-  if (reading !== null && selection.kind !== 'sources' && selectedSources.length === 0) {
+  if (reading !== null && selection.kind === 'services' && selectedSources.length === 0) {
     const unsupported = reading.unsupported
-      .filter((mount) =>
-        selection.kind === 'stack' ? mount.stack === selection.name : selection.names.includes(mount.service),
-      )
+      .filter((mount) => selection.names.includes(mount.service))
       .map(({ service, target }) => `${service} at ${target}`)
     const unreadableNodes = reading.nodes.flatMap(({ hostname, error: failure }) =>
       failure === null ? [] : hostname,
@@ -259,6 +275,21 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
           data={[...SERVICE_MODE_OPTIONS]}
           {...form.select('meanwhile')}
         />
+      )}
+      {hasDefinition && (
+        <>
+          <Checkbox
+            label="Include secret values"
+            description={
+              role === 'admin'
+                ? 'Also includes the registry and Git credentials that the services need.'
+                : 'Requires the Admin role.'
+            }
+            disabled={role !== 'admin'}
+            {...form.checkbox('secretValues')}
+          />
+          <Checkbox label="Include images that exist only on the nodes" {...form.checkbox('images')} />
+        </>
       )}
       {!isRule && <Checkbox label="Delete older manual backups" {...form.checkbox('deletesOlder')} />}
       {hasRetention && (

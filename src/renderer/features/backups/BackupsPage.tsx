@@ -21,6 +21,7 @@ import { StorageTabs } from '../storage/StorageTabs.tsx'
 import { openAcceptSize } from './AcceptBackupSizeDialog.tsx'
 import { backupColumns } from './backupColumns.tsx'
 import { hasSizeWarning, idOf, findLastGoodBackup, stateOrder, getDataStatus } from './backupLabels.ts'
+import { DefinitionList } from './DefinitionList.tsx'
 import { openDestinations } from './DestinationsDialog.tsx'
 import { openRemoveBackups } from './RemoveBackupsDialog.tsx'
 import { openRestore } from './RestoreDialog.tsx'
@@ -164,6 +165,7 @@ export function BackupsPage() {
           onRetry={refresh}
         />
       )}
+      {hasDestination && <DefinitionList key={reading?.destinations.length} connectionId={connectionId} />}
       {reading !== null && <UnsupportedMounts mounts={reading.unsupported} />}
       {reading !== null && reading.data.length > 0 && (
         <Summary reading={reading} onChoose={() => openDestinations(connectionId, refresh, true)} />

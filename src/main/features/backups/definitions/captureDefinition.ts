@@ -1,0 +1,186 @@
+// The steps that a backup of a stack or of everything adds to save the cluster definition.
+import { AppError } from '../../../../shared/errors.ts'
+import { retentionPolicy } from '../../../../shared/model/backup.ts'
+import type { ClusterDefinition } from '../../../../shared/model/clusterDefinition.ts'
+import { errorMessage } from '../../../../shared/util/errorMessage.ts'
+import { getPath } from '../../../../shared/util/json.ts'
+import { formatList, pluralize } from '../../../core/actions/consequence.ts'
+import type { ActionContext } from '../../../core/actions/defineAction.ts'
+import type { BatchItem } from '../../../core/actions/runBatch.ts'
+import type { BackupAction, BackupPlan } from '../backupPlan.ts'
+import type { BackupTools } from '../backupTools.ts'
+import { withTransferProgress, type TransferProgress } from '../transferProgress.ts'
+import type { Series } from './definitionPaths.ts'
+import { findExpiredDefinitions } from './definitionRetention.ts'
+import type { StoredDefinition } from './definitionStore.ts'
+import { isMissing, missing, note } from './findGaps.ts'
+import { linkData } from './linkData.ts'
+import { readSecretValues } from './readSecretValues.ts'
+import { readSwarm, secretIdsOf, type SwarmSnapshot } from './readSwarm.ts'
+import { saveImages, type StoreImage } from './saveImages.ts'
+
+type Context = ActionContext<BackupTools>
+
+/** Returns null if the backup saves no definition. Errors: `input.invalid` if an option requires a definition. */
+export async function planDefinition(
+  action: BackupAction,
+  { tools, signal }: Context,
+): Promise<Series | null> {
+  const { sources, destination, stack = null } = action
+  if (sources.length > 0 || !tools.definitions.isEncrypted(destination)) {
+    if (action.secretValues !== true && action.images !== true) return null
+    throw new AppError(
+      'input.invalid',
+      'Secret values and images are saved only in a backup of a stack or of all data, to an encrypted destination.',
+      {
+        field: action.secretValues === true ? 'secretValues' : 'images',
+      },
+    )
+  }
+  const { info, services } = await tools.clusterState(signal)
+  // Empty definitions would eventually replace the definitions of a stack that was removed by mistake.
+  if (!info?.swarmId || ![...services.values()].some((each) => stack === null || each.stack === stack))
+    return null
+  return { swarmId: info.swarmId, stack, ruleId: tools.caller.ruleId }
+}
+
+interface Capture {
+  readonly action: BackupAction
+  readonly plan: BackupPlan
+  readonly series: Series
+  /** The paths of the data backups. The steps between `read` and `save` add to it. */
+  readonly written: ReadonlySet<string>
+}
+
+/** `read` must run before the data backups, because they can scale and pin services. `save` runs after them. */
+export function createDefinitionSteps(capture: Capture, tools: BackupTools) {
+  const { action, series } = capture
+  let snapshot: SwarmSnapshot | undefined
+  let summary = 'the cluster definition was not saved'
+  const read: BatchItem = {
+    title: 'Read the cluster definition',
+    run: async (signal, steps) => {
+      snapshot = await readSwarm(series.stack, { engine: await steps.engine(signal), tools, signal })
+      return { state: 'done', detail: pluralize(snapshot.services.length, 'service') }
+    },
+  }
+  const save: BatchItem = {
+    title: 'Save the cluster definition',
+    async *run(signal, steps) {
+      const swarm = snapshot
+      if (swarm === undefined)
+        return { state: 'skipped', detail: 'The definition could not be read' } as const
+      const context = { engine: await steps.engine(signal), tools, signal }
+      const definition = yield* withTransferProgress('Saving the definition', null, (progress) =>
+        buildDefinition(capture, swarm, progress, context),
+      )
+      const origin = { ruleId: series.ruleId, secretValues: action.secretValues === true }
+      const added = await tools.definitions.add(action.destination, definition, origin, signal)
+      const gaps = definition.gaps.filter(isMissing)
+      const outcome = gaps.length === 0 ? '' : `, but a rebuild would lack ${pluralize(gaps.length, 'item')}`
+      summary = `the cluster definition was saved${outcome}`
+      const detail = `Saved${outcome}${await prune(added, action, context)}`
+      yield { detail, log: definition.gaps.map(({ message, hint }) => `${message} ${hint}`) }
+      // Failing makes a rule raise an alert if something that the user selected is not in the backup.
+      const failed = gaps.find(
+        ({ kind }) => kind === 'secret' || (kind === 'image' && action.images === true),
+      )
+      if (failed !== undefined) throw new AppError('engine.conflict', failed.message, { hint: failed.hint })
+      return { state: 'done', detail } as const
+    },
+  }
+  return { read, save, describe: (): string => summary }
+}
+
+async function buildDefinition(
+  { action, plan, series, written }: Capture,
+  swarm: SwarmSnapshot,
+  progress: TransferProgress,
+  context: Context,
+): Promise<ClusterDefinition> {
+  const { tools, signal } = context
+  const { destination, secretValues = false } = action
+  const { swarmId, stack } = series
+  const state = await tools.clusterState(signal)
+  const services = swarm.services.flatMap(({ id }) => state.services.get(id) ?? [])
+  const backups = await tools.copies.listOwn(destination, signal)
+  const data = linkData({ plan, services, nodes: swarm.nodes, written, backups })
+  const settings = tools.readSettings({ swarmId, stack, swarm, state, secretValues })
+  const secrets = await captureSecrets(swarm, secretValues, context)
+  const storeImage: StoreImage = (imageId, read) =>
+    tools.definitions.addImage(destination, series, { imageId, read: () => progress.count(read()) }, signal)
+  const images = await saveImages({ ...swarm, ...data }, action.images === true ? storeImage : null, context)
+  return {
+    format: 1,
+    cluster: tools.connection.name,
+    swarmId,
+    stack,
+    createdAt: new Date().toISOString(),
+    ...swarm,
+    ...data,
+    ...settings,
+    ...secrets,
+    ...images,
+    gaps: [data, secrets, images, settings].flatMap(({ gaps }) => gaps),
+  }
+}
+
+async function captureSecrets(
+  { secrets, services }: SwarmSnapshot,
+  includeValues: boolean,
+  context: Context,
+): Promise<Pick<ClusterDefinition, 'secrets' | 'gaps'>> {
+  const stored = secrets.filter(({ spec }) => !getPath(spec, 'Driver', 'Name'))
+  const { values, problem } = await readSecretValues(includeValues ? stored : [], context)
+  const saved = secrets.map((each) => ({ ...each, value: values.get(each.id) ?? null }))
+  if (!includeValues && stored.length > 0) {
+    const names = formatList(
+      stored.map(({ name }) => name),
+      20,
+    )
+    return {
+      secrets: saved,
+      gaps: [
+        note(
+          'secret',
+          names,
+          `Secret values are not saved: ${names}.`,
+          'A restore asks for the values, so store them elsewhere.',
+        ),
+      ],
+    }
+  }
+  const usedIds = new Set(services.flatMap(secretIdsOf))
+  const gaps = stored.flatMap(({ id, name, spec }) => {
+    if (!values.has(id))
+      return (usedIds.has(id) ? missing : note)(
+        'secret',
+        name,
+        `The value of the secret ${name} could not be read.`,
+        problem,
+      )
+    return getPath(spec, 'Templating', 'Name')
+      ? note('secret', name, `The secret ${name} is a template.`, 'Only its expanded value is saved.')
+      : []
+  })
+  return { secrets: saved, gaps }
+}
+
+/** Returns a suffix for the step's detail. An error does not fail the backup, because the next run prunes again. */
+async function prune(
+  added: StoredDefinition,
+  action: BackupAction,
+  { tools, signal }: Context,
+): Promise<string> {
+  const keep = action.keep ?? (added.ruleId === undefined ? undefined : retentionPolicy.parse({}))
+  if (keep === undefined) return ''
+  try {
+    const series = await tools.definitions.listSeries(added.destination, added, signal)
+    const earlier = series.filter(({ path }) => path !== added.path)
+    const paths = findExpiredDefinitions(earlier, added, keep).map(({ path }) => path)
+    await tools.definitions.remove(added.destination, paths, signal)
+    return paths.length === 0 ? '' : `; deleted ${pluralize(paths.length, 'older definition')}`
+  } catch (error) {
+    return `; older definitions were not deleted: ${errorMessage(error)}`
+  }
+}

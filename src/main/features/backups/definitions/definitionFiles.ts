@@ -1,0 +1,68 @@
+// Reads and writes the files of cluster definitions.
+import { AppError } from '../../../../shared/errors.ts'
+import { definitionManifest, type DefinitionManifest } from '../../../../shared/model/definitionManifest.ts'
+import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
+import { compressStream, decompressStream } from '../compression.ts'
+import { cryptStream } from '../encryption.ts'
+import { isWrongPassphrase } from '../manifests.ts'
+import type { BackupStorage } from '../storage/storage.ts'
+import { isDefinitionPath } from './definitionPaths.ts'
+
+type Bytes = AsyncIterable<Uint8Array>
+
+export const MAX_DEFINITION_BYTES = 256 * 2 ** 20
+const MAX_MANIFEST_BYTES = 8 * 2 ** 20
+
+export const damagedError = (cause?: unknown): AppError =>
+  new AppError('backup.damaged', 'A file of the cluster definition is damaged.', {
+    hint: 'Use another backup, or back up again.',
+    cause,
+  })
+
+export async function* toStream(content: string | Buffer): Bytes {
+  yield Buffer.from(content)
+}
+
+export async function readAll(data: Bytes, maxBytes = MAX_DEFINITION_BYTES): Promise<Buffer> {
+  const chunks: Uint8Array[] = []
+  let bytes = 0
+  for await (const chunk of data) {
+    bytes += chunk.length
+    if (bytes > maxBytes) throw damagedError()
+    chunks.push(chunk)
+  }
+  return Buffer.concat(chunks)
+}
+
+export async function readDefinitionManifest(
+  storage: BackupStorage,
+  path: string,
+  signal: AbortSignal,
+): Promise<DefinitionManifest> {
+  if (!isDefinitionPath(path))
+    throw new AppError('backup.notFound', `${path} is not the manifest of a cluster definition.`)
+  const text = new TextDecoder().decode(await readAll(storage.read(path, signal), MAX_MANIFEST_BYTES))
+  const { data } = definitionManifest.safeParse(tryParseJson(text))
+  if (data === undefined) throw damagedError()
+  return data
+}
+
+export const encrypt = (data: Bytes, passphrase: string, signal: AbortSignal): Bytes =>
+  cryptStream(
+    'encrypt',
+    compressStream(data, signal),
+    passphrase,
+    (cause) => new Error(String(cause)),
+    signal,
+  )
+
+const toDecryptError = (cause: unknown): AppError =>
+  isWrongPassphrase(cause)
+    ? new AppError('backup.destinationRefused', 'The passphrase does not decrypt this cluster definition.', {
+        hint: 'Add the same location as another destination, with the passphrase that was used for this backup.',
+      })
+    : damagedError(cause)
+
+/** The age format is authenticated, so this throws if the file was changed or truncated. */
+export const decrypt = (data: Bytes, passphrase: string, signal: AbortSignal): Bytes =>
+  decompressStream(cryptStream('decrypt', data, passphrase, toDecryptError, signal), signal)

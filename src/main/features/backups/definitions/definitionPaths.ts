@@ -1,0 +1,27 @@
+// Definitions are stored in _definitions/SWARM_ID/SERIES/. Releases without definitions read and delete only files
+// in CLUSTER/NAME/, so they ignore these deeper folders.
+import type { DefinitionManifest } from '../../../../shared/model/definitionManifest.ts'
+
+/** Retention counts the definitions of one series, and they share their image archives. */
+export type Series = Pick<DefinitionManifest, 'swarmId' | 'stack' | 'ruleId'>
+
+export const DEFINITIONS_FOLDER = '_definitions'
+const FOLDER = String.raw`^${DEFINITIONS_FOLDER}/[\w-]+/[\w-]+/`
+const MANIFEST_PATH = new RegExp(String.raw`${FOLDER}[\w-]+\.manifest\.json$`)
+const CONTENT_PATH = new RegExp(String.raw`${FOLDER}[\w-]+\.definition\.json\.zst\.age$`)
+const IMAGE_PATH = new RegExp(String.raw`${FOLDER}[\w-]+\.image\.tar\.zst\.age$`)
+
+export const isDefinitionPath = (path: string): boolean => MANIFEST_PATH.test(path)
+export const isContentPath = (path: string): boolean => CONTENT_PATH.test(path)
+export const isImagePath = (path: string): boolean => IMAGE_PATH.test(path)
+
+const toSegment = (name: string): string => name.replaceAll(/[^\w-]/g, '_').slice(0, 100)
+
+export const seriesFolder = ({ swarmId, stack, ruleId = 'manual' }: Series): string =>
+  `${DEFINITIONS_FOLDER}/${toSegment(swarmId)}/${toSegment(stack ?? '_all')}-${toSegment(ruleId)}`
+
+export const contentPath = (manifestPath: string): string =>
+  manifestPath.replace(/manifest\.json$/, 'definition.json.zst.age')
+
+export const imagePath = (series: Series, imageId: string): string =>
+  `${seriesFolder(series)}/${toSegment(imageId)}.image.tar.zst.age`

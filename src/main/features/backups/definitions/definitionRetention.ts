@@ -1,0 +1,33 @@
+import type { RetentionPolicy } from '../../../../shared/model/backup.ts'
+import { DAY_MS } from '../retention.ts'
+import type { StoredDefinition } from './definitionStore.ts'
+
+const missingCountOf = ({ tested, missingCount }: StoredDefinition): number =>
+  tested?.missingCount ?? missingCount
+
+/**
+ * Returns the definitions that expire once `added` is stored. The newest definition with the fewest missing items
+ * stays, so that incomplete backups never replace the last complete backup.
+ * @param earlier the other definitions of the series, newest first
+ */
+export function findExpiredDefinitions(
+  earlier: readonly StoredDefinition[],
+  added: Pick<StoredDefinition, 'createdAt' | 'missingCount'>,
+  keep: RetentionPolicy,
+): StoredDefinition[] {
+  const candidates = earlier.filter(({ format, createdAt }) => format === 1 && createdAt <= added.createdAt)
+  const intact = candidates.filter(
+    (each) => each.fileProblem === undefined && missingCountOf(each) <= each.missingCount,
+  )
+  const [mostComplete] = intact
+    .filter(({ missingCount }) => missingCount < added.missingCount)
+    .sort((a, b) => a.missingCount - b.missingCount)
+  const cutoff = Date.parse(added.createdAt) - keep.days * DAY_MS
+  let keptCount = 1
+  return candidates.filter((each) => {
+    const isExpired =
+      keptCount >= keep.copies && Date.parse(each.createdAt) <= cutoff && each !== mostComplete
+    if (intact.includes(each)) keptCount += 1
+    return isExpired
+  })
+}

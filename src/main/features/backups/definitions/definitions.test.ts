@@ -1,0 +1,157 @@
+// Saves, lists, tests and prunes cluster definitions of the demo swarm, through the whole application.
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, assert, beforeAll, expect, test } from 'vitest'
+import { getRequiredRole } from '../../../../shared/actions/index.ts'
+import { decodeDefinition } from '../../../../testing/definitionFile.ts'
+import { startFastClock } from '../../../../testing/fastClock.ts'
+import { connectTestApp, formatOperation, type LabApp } from '../../../../testing/lab/labApp.ts'
+import { DEMO_PASSPHRASE } from '../demoEncryption.ts'
+import { isDataPath, isManifestPath } from '../manifests.ts'
+import { contentPath } from './definitionPaths.ts'
+import { findExpiredDefinitions } from './definitionRetention.ts'
+
+const TIMEOUT_MS = 120_000
+const root = mkdtempSync(join(tmpdir(), 'swarmdeck-definitions-'))
+let demo: LabApp
+beforeAll(startFastClock)
+beforeAll(async () => {
+  demo = await connectTestApp(
+    () => ({ kind: 'demo', nodes: 5, services: 12 }),
+    () => [],
+  )
+})
+afterAll(async () => {
+  await demo.close()
+  rmSync(root, { recursive: true })
+})
+
+const saveDestination = (name: string, path: string, passphrase?: string) =>
+  demo.app.handlers.backups.saveDestination(
+    { name, place: { kind: 'folder', path }, passphrase, isNew: true },
+    demo.context,
+  )
+
+async function setUp(destination: string, stack: string) {
+  const folder = mkdtempSync(join(root, 'folder-'))
+  await saveDestination(destination, folder, DEMO_PASSPHRASE)
+  const action = { kind: 'backup.create' as const, sources: [], stack, destination }
+  const list = () =>
+    demo.app.handlers.backups.definitions({ connectionId: demo.connectionId, destination }, demo.context)
+  const backUp = async (options = {}) => {
+    const operation = await demo.runToEnd({ ...action, ...options })
+    expect(operation.state, formatOperation(operation)).toBe('converged')
+    const [newest] = await list()
+    assert(newest)
+    return newest
+  }
+  const runTest = (path: string) =>
+    demo.runToEnd({ kind: 'backup.testDefinition', destination, path, name: stack })
+  return { folder, action, list, backUp, runTest }
+}
+
+function flipLastByte(path: string): void {
+  writeFileSync(
+    path,
+    readFileSync(path).map((byte, index, { length }) => (index === length - 1 ? byte ^ 1 : byte)),
+  )
+}
+
+test(
+  'saves secret values only on request, and a test finds damaged files',
+  async () => {
+    const { folder, list, backUp, runTest } = await setUp('secrets', 'auth')
+    const readValues = async (path: string) =>
+      (await decodeDefinition(join(folder, path), DEMO_PASSPHRASE)).secrets.map(
+        ({ value }) => value && atob(value),
+      )
+    const without = await backUp()
+    expect(await readValues(without.path)).toEqual([null])
+    const { path, backups } = await backUp({ secretValues: true })
+    expect(await readValues(path)).toEqual(['value of auth_db-password'])
+    expect((await runTest(path)).detail).toBe('auth can be rebuilt from this backup')
+
+    flipLastByte(join(folder, backups.join().replace(/json$/, 'sql.zst.age')))
+    expect((await runTest(path)).error?.message).toContain(
+      'is incomplete. The backup of auth_db is damaged or gone.',
+    )
+    flipLastByte(join(folder, contentPath(without.path)))
+    await expect(runTest(without.path)).rejects.toMatchObject({ code: 'backup.damaged' })
+    expect(await list()).toMatchObject([
+      { lostCount: 1, tested: { missingCount: 1 } },
+      { tested: { missingCount: 1 } },
+    ])
+  },
+  TIMEOUT_MS,
+)
+
+test('secret values require an admin and an encrypted destination', async () => {
+  await saveDestination('plain', mkdtempSync(join(root, 'folder-')))
+  const action = { kind: 'backup.create' as const, sources: [], destination: 'plain', secretValues: true }
+  expect([action, { ...action, secretValues: false }].map(getRequiredRole)).toEqual(['admin', 'operator'])
+  await expect(demo.run(action)).rejects.toMatchObject({ code: 'input.invalid', field: 'secretValues' })
+})
+
+test(
+  'saves, prunes and removes the definitions of a stack without data',
+  async () => {
+    const { folder, action, list, backUp, runTest } = await setUp('stateless', 'jobs')
+    const newer = await backUp()
+    writeFileSync(join(folder, newer.path), JSON.stringify({ ...newer, format: 2 }))
+    await expect(runTest(newer.path)).rejects.toThrow('A newer version')
+    await backUp()
+    const keep = { copies: 1 }
+    expect((await demo.preview({ ...action, keep })).consequences.at(-1)?.text).toBe(
+      '1 older backup is deleted afterward.',
+    )
+    const kept = await backUp({ keep })
+    expect((await list()).map(({ path }) => path)).toEqual([kept.path, newer.path])
+    await expect(saveDestination('typo', folder, 'wrong passphrase')).rejects.toMatchObject({
+      field: 'passphrase',
+    })
+
+    // Earlier releases read and delete only the files that match these two patterns.
+    const files = [kept.path, contentPath(kept.path)]
+    expect(files.filter((path) => isManifestPath(path) || isDataPath(path))).toEqual([])
+
+    await demo.runToEnd({
+      kind: 'backup.remove',
+      copies: [{ destination: 'stateless', copy: kept.path, name: 'jobs' }],
+    })
+    expect(readdirSync(join(folder, kept.path, '..'))).toHaveLength(2)
+  },
+  TIMEOUT_MS,
+)
+
+const savedOn = (day: number, overrides = {}) => ({
+  format: 1,
+  cluster: 'prod',
+  swarmId: 's',
+  stack: null,
+  stacks: [],
+  nodes: [],
+  serviceCount: 1,
+  secretValues: false,
+  missingCount: 0,
+  backups: [],
+  images: [],
+  storedBytes: 1,
+  sha256: '',
+  destination: 'nas',
+  path: String(day),
+  createdAt: `2026-01-0${day}T00:00:00.000Z`,
+  ...overrides,
+})
+
+test.each([
+  ['the newest definitions', {}, 0, 0, ['3', '2']],
+  ['recent days', {}, 0, 3, ['2']],
+  ['the last complete definition', { missingCount: 1 }, 1, 0, ['2']],
+  ['a replacement for a truncated file', { fileProblem: 'wrongSize' }, 0, 0, ['2']],
+  ['a replacement for a failed test', { tested: { at: '', missingCount: 1 } }, 0, 0, ['2']],
+])('retention keeps %s', (_, previous, missingCount, days, expected) => {
+  const earlier = [savedOn(9), savedOn(4, previous), savedOn(3), savedOn(2)]
+  const expired = findExpiredDefinitions(earlier, savedOn(5, { missingCount }), { copies: 2, days })
+  expect(expired.map(({ path }) => path)).toEqual(expected)
+})

@@ -1,0 +1,41 @@
+import { isUsable } from '../../../../shared/model/backup.ts'
+import type { ClusterDefinition } from '../../../../shared/model/clusterDefinition.ts'
+import type { DefinitionGap } from '../../../../shared/model/definitionManifest.ts'
+import type { StoredBackup } from '../backupTypes.ts'
+
+const gapWith =
+  (severity: DefinitionGap['severity']) =>
+  (kind: DefinitionGap['kind'], name: string, message: string, hint: string): DefinitionGap => ({
+    kind,
+    name,
+    severity,
+    message,
+    hint,
+  })
+
+export const missing = gapWith('missing')
+export const note = gapWith('note')
+
+export const isMissing = ({ severity }: DefinitionGap): boolean => severity === 'missing'
+export const countMissing = (gaps: readonly DefinitionGap[]): number => gaps.filter(isMissing).length
+
+/**
+ * Adds the data backups that were lost since the definition was saved to its gaps. Missing items come first.
+ * @param backups the backups at the definition's destination
+ */
+export function findGaps(
+  { data, gaps }: Pick<ClusterDefinition, 'data' | 'gaps'>,
+  backups: readonly StoredBackup[],
+): DefinitionGap[] {
+  const byPath = new Map(backups.map((backup) => [backup.path, backup]))
+  const current = data.flatMap(({ name, backup: path }) => {
+    if (path === null) return []
+    const backup = byPath.get(path)
+    if (backup === undefined)
+      return missing('data', name, `The backup of ${name} is no longer at the destination.`, 'Back up again.')
+    if (!isUsable(backup))
+      return missing('data', name, `The backup of ${name} is damaged or failed a test.`, 'Back up again.')
+    return backup.empty === true ? note('data', name, `The backup of ${name} is empty.`, '') : []
+  })
+  return [...current, ...gaps].sort((a, b) => Number(isMissing(b)) - Number(isMissing(a)))
+}

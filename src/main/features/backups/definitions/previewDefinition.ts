@@ -1,0 +1,56 @@
+// The lines about the cluster definition in a backup's preview.
+import { retentionPolicy } from '../../../../shared/model/backup.ts'
+import type { Consequence } from '../../../../shared/model/operation.ts'
+import { consequence } from '../../../core/actions/consequence.ts'
+import type { ActionContext } from '../../../core/actions/defineAction.ts'
+import type { BackupAction } from '../backupPlan.ts'
+import type { BackupTools } from '../backupTools.ts'
+import { planDefinition } from './captureDefinition.ts'
+import { findExpiredDefinitions } from './definitionRetention.ts'
+import { READER_IMAGE } from './readSecretValues.ts'
+
+export function describeDefinition(
+  action: BackupAction,
+  isSaved: boolean,
+  { definitions }: BackupTools,
+): Consequence[] {
+  const { sources, destination, secretValues } = action
+  if (sources.length > 0) return []
+  if (!definitions.isEncrypted(destination))
+    return [
+      consequence(
+        'warn',
+        `Only data is saved, because ${destination} is not encrypted.`,
+        'To also save services, configs and stack files for a rebuild, use a destination with a passphrase.',
+      ),
+    ]
+  if (!isSaved) return []
+  return [
+    consequence(
+      'ok',
+      'The cluster definition is saved, encrypted.',
+      'It holds services, networks, configs, node labels, stack files, variables and rules for a rebuild.',
+    ),
+    secretValues === true
+      ? consequence(
+          'warn',
+          'Anyone with the backup and its passphrase can read the secret values.',
+          `They are read from running containers, or through a temporary ${READER_IMAGE} service.`,
+        )
+      : consequence('idle', 'Secret values are not saved.', 'A restore asks for them.'),
+  ]
+}
+
+/** Assumes that the next definition is complete, which is the case that deletes the most definitions. */
+export async function predictExpiredDefinitions(
+  action: BackupAction,
+  context: ActionContext<BackupTools>,
+  runsAt = new Date(),
+) {
+  const series = await planDefinition(action, context)
+  if (series === null || (action.keep === undefined && series.ruleId === undefined)) return []
+  const earlier = await context.tools.definitions.listSeries(action.destination, series, context.signal)
+  const next = { createdAt: runsAt.toISOString(), missingCount: 0 }
+  const expired = findExpiredDefinitions(earlier, next, retentionPolicy.parse(action.keep ?? {}))
+  return expired.map(({ createdAt }) => ({ name: 'Cluster definition', createdAt }))
+}

@@ -1,0 +1,150 @@
+// Reads the Docker objects of a cluster definition. Live specs cover stacks that were deployed with any tool.
+import { z } from 'zod'
+import type {
+  ClusterDefinition,
+  SavedObject,
+  SavedVolume,
+} from '../../../../shared/model/clusterDefinition.ts'
+import { getPath, listOf, textOf, withPath, type Json } from '../../../../shared/util/json.ts'
+import type { ActionContext } from '../../../core/actions/defineAction.ts'
+import { labelMap, parseList, parseRecord, stackOf, text } from '../../../core/docker/fieldSchemas.ts'
+import { requestJson } from '../../../core/docker/readRequests.ts'
+import { readUnlistedNetworks } from '../../../core/state/read/unlistedNetworks.ts'
+import { collectFromServices } from '../../../core/state/read/rawServices.ts'
+import { inspectVolume } from '../../storage/index.ts'
+import { readInventory } from '../readDataInventory.ts'
+import { scratchLabel } from '../scratchContainers.ts'
+import type { Inventory } from '../backupPlan.ts'
+
+export interface SwarmSnapshot extends Pick<
+  ClusterDefinition,
+  'nodes' | 'networks' | 'configs' | 'volumes' | 'services'
+> {
+  readonly secrets: readonly SavedObject[]
+}
+
+const objectRecord = z.object({ ID: z.string(), Spec: z.looseObject({ Name: z.string(), Labels: labelMap }) })
+
+function parseObject(raw: unknown): SavedObject {
+  const { ID, Spec } = parseRecord(objectRecord, raw, 'a swarm object')
+  return { id: ID, name: Spec.Name, stack: stackOf(Spec.Labels), spec: Spec }
+}
+
+const flag = z.boolean().optional()
+const networkRecord = z.object({
+  Id: z.string(),
+  Name: z.string(),
+  Scope: text,
+  Driver: text,
+  Labels: labelMap,
+  Options: labelMap,
+  IPAM: z.looseObject({}).nullish(),
+  ConfigFrom: z.object({ Network: text }).nullish(),
+  Internal: flag,
+  Attachable: flag,
+  Ingress: flag,
+  EnableIPv6: flag,
+})
+
+function parseNetwork(raw: unknown): SavedObject {
+  const { Id, Options, IPAM, ConfigFrom, ...common } = parseRecord(networkRecord, raw, 'a network')
+  // Each swarm assigns its own VXLAN IDs.
+  const { 'com.docker.network.driver.overlay.vxlanid_list': _, ...options } = Options
+  const spec = { ...common, ...(ConfigFrom?.Network ? { ConfigFrom } : { Options: options, IPAM }) }
+  return { id: Id, name: common.Name, stack: stackOf(common.Labels), spec }
+}
+
+export const containerField = ({ spec }: SavedObject, key: string): unknown =>
+  getPath(spec, 'TaskTemplate', 'ContainerSpec', key)
+
+const pluck = (items: unknown, key: string): string[] =>
+  listOf(items).map((each) => textOf(getPath(each, key)))
+
+export const secretIdsOf = (service: SavedObject): string[] =>
+  pluck(containerField(service, 'Secrets'), 'SecretID')
+
+function withoutConstraints(spec: Json, removed: readonly unknown[] = []): Json {
+  if (removed.length === 0) return spec
+  const path = ['TaskTemplate', 'Placement', 'Constraints']
+  return withPath(
+    spec,
+    path,
+    listOf(getPath(spec, ...path)).filter((each) => !removed.includes(each)),
+  )
+}
+
+/** @param stack null for the whole cluster */
+export async function readSwarm(stack: string | null, context: ActionContext): Promise<SwarmSnapshot> {
+  const { engine, tools, signal } = context
+  const readList = async (kind: string): Promise<unknown[]> =>
+    parseList(await requestJson(engine, { path: `/${kind}`, about: `the ${kind}` }, signal), `the ${kind}`)
+  const isInScope = (object: SavedObject): boolean => stack === null || object.stack === stack
+  const select = (objects: readonly SavedObject[], usedIds: readonly string[]): SavedObject[] =>
+    objects.filter((each) => isInScope(each) || usedIds.includes(each.id))
+
+  const state = await tools.clusterState(signal)
+  const activeTasks = [...state.tasks.values()].filter(({ desiredState }) => desiredState === 'running')
+  const tasks = Map.groupBy(activeTasks, ({ serviceId }) => serviceId)
+  const services = (await collectFromServices(engine, parseObject, signal))
+    .filter((each) => isInScope(each) && getPath(each.spec, 'Labels', scratchLabel) === undefined)
+    .map((each) => ({
+      ...each,
+      // Another operation may have pinned the service temporarily.
+      spec: withoutConstraints(each.spec, tools.replicaJournal.pins?.get(each.id)?.constraints),
+      nodeIds: [...new Set(tasks.get(each.id)?.flatMap(({ nodeId }) => nodeId ?? []))],
+    }))
+  const networkIds = services.flatMap(({ spec }) =>
+    pluck(getPath(spec, 'TaskTemplate', 'Networks') ?? spec['Networks'], 'Target'),
+  )
+  const listed = (await readList('networks'))
+    .map(parseNetwork)
+    .filter(({ spec }) => spec['Scope'] === 'swarm')
+  const unlistedIds = [...new Set(networkIds)].filter((id) => !listed.some((each) => each.id === id))
+  const configIds = services.flatMap((each) => pluck(containerField(each, 'Configs'), 'ConfigID'))
+  return {
+    nodes: [...state.nodes.values()].map(
+      ({ id, hostname, role, availability, address, os, architecture, labels }) => ({
+        id,
+        hostname,
+        role,
+        availability,
+        address,
+        os,
+        architecture,
+        labels,
+      }),
+    ),
+    services,
+    networks: [
+      ...select(listed, networkIds),
+      ...(await readUnlistedNetworks(engine, unlistedIds, parseNetwork, signal)),
+    ],
+    configs: select((await readList('configs')).map(parseObject), configIds),
+    secrets: select((await readList('secrets')).map(parseObject), services.flatMap(secretIdsOf)),
+    volumes: await readVolumeDefinitions(stack, context),
+  }
+}
+
+async function readVolumeDefinitions(
+  stack: string | null,
+  { engine, tools, signal }: ActionContext,
+): Promise<SavedVolume[]> {
+  const state = await tools.clusterState(signal)
+  let volumes: Inventory['volumes'] = []
+  for await ({ volumes } of readInventory({ engine, state, tools }, false, signal)) continue
+  const saved: SavedVolume[] = []
+  for (const { name, on, services, anonymous, kind } of volumes) {
+    const isMounted = services.some((each) => stack === null || each.stack === stack)
+    const isStandalone = !anonymous && (kind !== 'local' || on.some(({ users }) => users.length > 0))
+    if (!isMounted && !(stack === null && isStandalone)) continue
+    for (const { nodeId, driver, options, labels } of on) {
+      // The inventory omits passwords, without which a share cannot be mounted.
+      const inspected =
+        kind === 'local'
+          ? null
+          : await inspectVolume(await (await tools.nodeHost(nodeId, signal)).engine(signal), name, signal)
+      saved.push({ name, nodeId, driver, options: inspected?.Options ?? options, labels })
+    }
+  }
+  return saved
+}

@@ -1,0 +1,101 @@
+// Lists the newest cluster definition of each cluster and stack, and whether it is enough for a rebuild.
+import { useCallback } from 'react'
+import type { Client } from '../../../shared/contract/index.ts'
+import type { DefinitionSummary } from '../../../shared/model/definitionManifest.ts'
+import { useNodeScan } from '../../api/useNodeScan.ts'
+import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { formatPlural } from '../../ui/format.ts'
+import { RelativeTime } from '../../ui/RelativeTime.tsx'
+import { SimpleTable, type SimpleColumn } from '../../ui/SimpleTable.tsx'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
+import { ActionButton } from '../actions/ActionButton.tsx'
+import classes from './Backups.module.css'
+
+interface Row extends DefinitionSummary {
+  readonly name: string
+  /** This definition and the older definitions of the same cluster or stack at this destination. */
+  readonly paths: readonly string[]
+}
+
+function renderStatus({ format, fileProblem, missingCount, lostCount, tested, secretValues }: Row) {
+  if (format !== 1) return <StatusLabel status="idle">From a newer version</StatusLabel>
+  if (fileProblem !== undefined) return <StatusLabel status="bad">Damaged</StatusLabel>
+  const count = Math.max(missingCount + lostCount, tested?.missingCount ?? 0)
+  if (count > 0) return <StatusLabel status="warn">{formatPlural(count, 'item')} missing</StatusLabel>
+  return <StatusLabel status="ok">{secretValues ? 'Complete' : 'Without secret values'}</StatusLabel>
+}
+
+const columns: readonly SimpleColumn<Row>[] = [
+  {
+    label: 'Cluster definition',
+    isRowHeader: true,
+    render: ({ cluster, stack }) => (stack === null ? cluster : `${stack} in ${cluster}`),
+  },
+  { label: 'Status', render: renderStatus },
+  { label: 'Saved', render: ({ createdAt }) => <RelativeTime at={createdAt} suffix="ago" /> },
+  { label: 'Destination', render: ({ destination }) => destination },
+  {
+    label: 'Tested',
+    render: ({ tested }) => (tested === undefined ? 'never' : <RelativeTime at={tested.at} suffix="ago" />),
+  },
+  {
+    label: 'Actions',
+    unlabelled: true,
+    align: 'right',
+    render: ({ destination, path, paths, name }) => (
+      <span className={classes.rowActions}>
+        <ActionButton size="xs" action={{ kind: 'backup.testDefinition', destination, path, name }}>
+          Test…
+        </ActionButton>
+        <ActionButton
+          size="xs"
+          action={{ kind: 'backup.remove', copies: paths.map((copy) => ({ destination, copy, name })) }}
+        >
+          Remove…
+        </ActionButton>
+      </span>
+    ),
+  },
+]
+
+const rowId = ({ destination, swarmId, stack }: DefinitionSummary): string =>
+  `${destination}/${swarmId}/${stack ?? ''}`
+
+export function DefinitionList({ connectionId }: { readonly connectionId: string }) {
+  const read = useCallback(
+    (client: Client, signal: AbortSignal) => readRows(client, connectionId, signal),
+    [connectionId],
+  )
+  const { reading, error, again } = useNodeScan({
+    connectionId,
+    read,
+    changedBy: 'backup.',
+    intervalMs: 60_000,
+  })
+  if (error !== null)
+    return <ErrorNotice error={error} title="The cluster definitions could not be read." onRetry={again} />
+  if (reading === null || reading.rows.length === 0) return null
+  return (
+    <div className={classes.definitions}>
+      <SimpleTable
+        label="Cluster definitions"
+        rows={reading.rows}
+        columns={columns}
+        rowId={rowId}
+        stickyHeader
+      />
+    </div>
+  )
+}
+
+async function* readRows(client: Client, connectionId: string, signal: AbortSignal) {
+  const groups = Map.groupBy(await client.backups.definitions({ connectionId }, { signal }), rowId)
+  const rows = [...groups.values()].flatMap((group): Row[] =>
+    group.slice(0, 1).map((newest) => ({
+      ...newest,
+      name: newest.stack ?? newest.cluster,
+      paths: group.map(({ path }) => path),
+    })),
+  )
+  yield { rows, ended: true }
+}
