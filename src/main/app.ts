@@ -40,7 +40,7 @@ import { createSettingsFeature } from './features/settings/index.ts'
 import { createSetupFeature } from './features/setup/index.ts'
 import { createStacksFeature } from './features/stacks/index.ts'
 import { createStandaloneFeature } from './features/standalone/index.ts'
-import { createStorageFeature } from './features/storage/index.ts'
+import { createMoveFeature, createStorageFeature } from './features/storage/index.ts'
 import { createTasksFeature } from './features/tasks/index.ts'
 import { createTerminalsFeature } from './features/terminals/index.ts'
 
@@ -235,6 +235,11 @@ export async function createApp(deps: AppDeps): Promise<App> {
     people,
     alwaysOn,
     createServicesFeature(core),
+    createMoveFeature(core, {
+      tools: previewTools,
+      journal: operations.journal,
+      moveBackupHistory: backups.moveHistory,
+    }),
     createTasksFeature(core),
     createSecretsFeature(core),
     createNetworksFeature(core),

@@ -13,7 +13,7 @@ import { DockerApiError } from '../dockerApiError.ts'
 import { DemoShell } from '../shell.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 import type { RouteContext, Route } from './router.ts'
-import { databaseOutput, isScratch } from './scratchContainers.ts'
+import { databaseOutput, isScratch, moveOutput } from './scratchContainers.ts'
 
 interface Exec {
   readonly id: string
@@ -203,7 +203,7 @@ function consumeInput(exec: Exec, socket: Duplex): void {
   socket.resume()
   socket.once('end', () => {
     exec.exitCode = 0
-    socket.end(framed(databaseOutput(exec.command.join(' ')) ?? Buffer.alloc(0)))
+    socket.end(framed(databaseOutput(exec.command.join(' ')) ?? moveOutput(exec.command)))
   })
 }
 

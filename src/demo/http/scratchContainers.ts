@@ -88,6 +88,17 @@ export function scratchStat(path: string): object {
   return { name, size: uploadedSizes.get(name) ?? 0, mode: 0o644, linkTarget: '' }
 }
 
+const MOVE_OUTPUTS: Readonly<Record<string, string>> = {
+  'swarmdeck-move-probe': 'ready\n',
+  'swarmdeck-move-used': '4\t.\n',
+  'swarmdeck-move-free': '10000000 4096\n',
+  'swarmdeck-move-list': '41ed 0:0 4096 0 0 1:2 0:0 .//\n',
+}
+
+/** The output of the scripts that move a service. They see each demo volume as an empty folder. */
+export const moveOutput = ([, , , name = '']: readonly string[]): Buffer =>
+  Buffer.from(MOVE_OUTPUTS[name] ?? '')
+
 const sqlDump = (end: string, name: string): string =>
   [
     `-- Superuser: postgres`,

@@ -563,6 +563,7 @@ const bodies: Readonly<Record<string, unknown>> = {
   'POST /api/swarm/services': { name: 'web', image: 'nginx' },
   'PATCH /api/swarm/services/:service': { changes: [{ field: 'env', name: 'A', to: '1' }] },
   'POST /api/swarm/services/:service/scale': { replicas: 1 },
+  'POST /api/swarm/services/:service/move': { node: 'node2' },
   'PUT /api/swarm/services/:service/image': { image: 'nginx' },
   'POST /api/swarm/deploy-stack': { name: 'x', compose: 'services: {}' },
   'POST /api/swarm/secrets': { name: 'x', text: 'x' },

@@ -80,6 +80,7 @@ const descriptions = [
   storage.createVolume,
   storage.removeVolumes,
   storage.migrateVolume,
+  storage.moveService,
   storage.mountVolume,
   storage.unmountVolume,
   backups.backUpData,

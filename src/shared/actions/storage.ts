@@ -129,6 +129,29 @@ export const migrateVolume = describeAction(
   },
 )
 
+/** Moves a service and its local volumes to another node, along with the services that share those volumes. */
+export const moveService = describeAction(
+  z.object({
+    kind: z.literal('service.move'),
+    service,
+    node: node.max(256),
+    /** The image of the helper containers. Default: the service's image if it has the required programs, or BusyBox. */
+    image: z.string().trim().max(512).optional(),
+    stackFile,
+  }),
+  {
+    // Stack-scoped tokens are denied, because services of other stacks can share the volumes.
+    verb: () => 'Move',
+    labels: (action) =>
+      onService(
+        action.service,
+        `Moving ${action.service} to ${action.node}`,
+        `move to ${action.node} with its data`,
+      ),
+    commands: () => [],
+  },
+)
+
 /** Mounts a volume in a service. Without driver options, each node uses its existing volume or creates a local one. */
 export const mountVolume = describeAction(
   z.object({

@@ -15,6 +15,7 @@ import { setupActions } from '../../main/features/setup/actions.ts'
 import { stackActions } from '../../main/features/stacks/actions.ts'
 import { standaloneActions } from '../../main/features/standalone/actions.ts'
 import { storageActions } from '../../main/features/storage/actions.ts'
+import { moveActions } from '../../main/features/storage/move/moveFeature.ts'
 import { taskActions } from '../../main/features/tasks/actions.ts'
 import { createActionRegistry } from '../../main/features/operations/actionRegistry.ts'
 import { toolsWith } from './toolsFixture.ts'
@@ -35,6 +36,7 @@ const table = bindTools(
     ...stackActions,
     ...standaloneActions,
     ...storageActions,
+    ...moveActions,
     ...taskActions,
   },
   toolsWith,

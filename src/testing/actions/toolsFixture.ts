@@ -9,11 +9,13 @@ import type { ClusterTools } from '../../main/features/cluster/clusterTools.ts'
 import type { NodeTools } from '../../main/features/nodes/nodeTools.ts'
 import type { SetupTools } from '../../main/features/setup/setupTools.ts'
 import type { ProjectTools } from '../../main/features/standalone/projectTools.ts'
+import type { MoveTools } from '../../main/features/storage/move/moveRecord.ts'
 
 export type AllTools = AlwaysOnTools &
   AppTools &
   BackupTools &
   ClusterTools &
+  MoveTools &
   NodeTools &
   SetupTools &
   ProjectTools
@@ -66,6 +68,7 @@ export function toolsWith(overrides: Partial<AllTools>): AllTools {
       addOverlay: unexpected('a test of the overlay'),
     },
     alwaysOn: { preview: unexpected('a move'), start: unexpected('a move') },
+    moves: { list: () => [], save: () => {}, release: () => {}, moveBackupHistory: () => {} },
     followMove: () => [],
     replicaJournal: { note: () => {}, forget: () => {} },
     appStore: { addBuild: () => {}, builds: () => [], commits: () => [], forget: () => {} },

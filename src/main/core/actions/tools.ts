@@ -95,6 +95,8 @@ export interface StackFileTools {
 export interface StackFileRequest {
   readonly service: string
   readonly stackFile?: boolean | undefined
+  /** The previous spec, if the service has already changed. */
+  readonly before?: RawSpec
 }
 
 export type SpecPair = readonly [before: RawSpec, after: RawSpec]

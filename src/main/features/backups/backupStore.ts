@@ -26,6 +26,7 @@ import {
 import { compressStream, decompressStream, StreamMonitor } from './compression.ts'
 import { PARTIAL_FILE_SUFFIX, type BackupStorage, type StoredFile } from './storage/storage.ts'
 import { getInheritedFields } from './retention.ts'
+import { applyMoves } from './movedVolumes.ts'
 
 interface Deps {
   readonly destinationStore: DestinationStore
@@ -92,14 +93,15 @@ export function createBackupStore({
     })
   }
 
-  /** Fills in the swarm of legacy backups, if it is known. */
+  /** Fills in the swarm of legacy backups, if it is known, and the current location of moved volumes. */
   const toStoredBackup = (destination: string): ((cached: Omit<CachedBackup, 'version'>) => StoredBackup) => {
     const { legacyOwners = [] } = destinations.find(destination)
+    const moves = store.listMoves()
     return ({ path, manifest, fileProblem }) => {
       const swarmId =
         manifest.swarmId ?? legacyOwners.find(({ cluster }) => cluster === manifest.cluster)?.swarmId
       return {
-        ...manifest,
+        ...applyMoves(manifest, swarmId, moves),
         destination,
         path,
         ...(swarmId === undefined ? {} : { swarmId }),

@@ -9,8 +9,9 @@ import {
 } from '../../../shared/model/backup.ts'
 import { backupDestination } from '../../../shared/model/backupDestination.ts'
 import { destinationState } from '../../../shared/model/backupOverview.ts'
-import { withStoreErrors } from '../../core/store/database.ts'
+import { storedDocument, withStoreErrors } from '../../core/store/database.ts'
 import { redactTest } from './manifests.ts'
+import { recordedMove, type RecordedMove } from './movedVolumes.ts'
 
 /** A cached manifest. `version` changes whenever its file does. */
 export interface CachedBackup {
@@ -40,6 +41,9 @@ export interface DestinationStore {
   listBackups(destination: string, folder?: string): CachedBackup[]
   saveBackups(destination: string, backups: readonly CachedBackup[]): void
   removeBackups(destination: string, paths: readonly string[]): void
+  /** Oldest first. */
+  listMoves(): RecordedMove[]
+  addMove(move: RecordedMove): void
   /** Changes whenever another process writes to the database. */
   externalVersion(): number
   /** Returns a function that unsubscribes. */
@@ -66,7 +70,13 @@ export function createDestinationStore(database: DatabaseSync): DestinationStore
     })
     for (const listener of listeners) listener()
   }
+  const moves = storedDocument(database, 'moved volumes', z.array(recordedMove))
   return {
+    listMoves: () => moves.read() ?? [],
+    addMove: (move) => {
+      moves.write([...(moves.read() ?? []), move])
+      for (const listener of listeners) listener()
+    },
     onChange: (listener) => {
       listeners.add(listener)
       return () => listeners.delete(listener)

@@ -6,6 +6,7 @@ import type { Handlers } from '../../../shared/contract/index.ts'
 import type { Core } from '../../core/core.ts'
 import { openMemoryDatabase } from '../../core/store/database.ts'
 import { bindTools } from '../../core/actions/defineAction.ts'
+import type { VolumeRelocation } from '../storage/index.ts'
 import { MARKER_FILE } from './destinations.ts'
 import { DEMO_PASSPHRASE } from './demoEncryption.ts'
 import { backupActions } from './actions.ts'
@@ -68,6 +69,11 @@ export function createBackupsFeature(core: Core, featureDeps: BackupsFeatureDeps
     actions: bindTools(backupActions, (tools) => catalogOf(tools.connection.id).extendTools(tools)),
     handlers: { backups: handlers },
     failures: (connectionId: string) => (isDemo(connectionId) ? demo : real)?.failures(connectionId) ?? [],
+    moveHistory: (connectionId: string, relocation: VolumeRelocation): void => {
+      const { swarmId } = clusters.connection(connectionId)
+      if (swarmId !== undefined)
+        catalogOf(connectionId).book.addMove({ ...relocation, swarmId, at: new Date().toISOString() })
+    },
     background: real.background,
     cutOff: real.cutOff,
     close: () => void Promise.all([real.close(), demo?.close()]),

@@ -9,6 +9,7 @@ import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { labelMap, parseList, parseRecord, text, numberOrZero } from '../../core/docker/fieldSchemas.ts'
 import { removeContainer } from '../../core/containers/createContainer.ts'
 import { hasInstanceExited, createInstanceId } from '../../core/store/processInstance.ts'
+import { MOVE_HELPER_PREFIX } from '../storage/index.ts'
 
 export const scratchLabel = 'swarmdeck.backup-scratch'
 /** A label on a temporary container. It lists the ids of the containers that were paused for the backup. */
@@ -25,7 +26,8 @@ export const scratchLabels = (paused: readonly string[] = []): Record<string, st
 const namePrefix = 'swarmdeck-backup-'
 /** The name prefix lets volume usage checks ignore temporary containers. */
 export const scratchName = (): string => namePrefix + randomBytes(6).toString('hex')
-export const isScratch = ({ name }: { readonly name: string }): boolean => name.startsWith(namePrefix)
+export const isScratch = ({ name }: { readonly name: string }): boolean =>
+  name.startsWith(namePrefix) || name.startsWith(MOVE_HELPER_PREFIX)
 
 const containerRecord = z.object({ Id: z.string(), Created: numberOrZero, State: text, Labels: labelMap })
 

@@ -14,6 +14,7 @@ import {
   findVolumeSwapRisks,
   findLocalVolumes,
   mountsOf,
+  nodeNames,
   replicaCount,
   startsTasks,
   writableVolumes,
@@ -95,12 +96,48 @@ async function assess(
       return found.length === 0 || found.some(({ options }) => isLocalVolume(options))
     })
   }
-  const move = findNodeMoveRisk(change, location, volumes, deps.nodes)
+  const move =
+    findNodeMoveRisk(change, location, volumes, deps.nodes) ??
+    (await findStaleCopyRisk(change, location, volumes, deps))
   return {
     change,
     location,
     volumes,
     risks: [...findVolumeSwapRisks(change, location), ...(move ? [move] : [])],
+  }
+}
+
+/**
+ * Detects constraints that newly allow a node with an old copy of the data, as in a stack file from before a move.
+ * Such a change restarts nothing, but the next task could start on that copy.
+ */
+async function findStaleCopyRisk(
+  { name, before, after }: SpecChange,
+  location: DataLocation,
+  volumes: readonly string[],
+  { nodes, readVolumes }: AssessmentDeps,
+): Promise<DataRisk | null> {
+  if (volumes.length === 0 || location.nodes.length === 0) return null
+  const [current, wanted] = [specFacts(before).constraints, specFacts(after).constraints]
+  const added = [...nodes.values()]
+    .filter(
+      (node) =>
+        !location.nodes.includes(node.id) &&
+        meetsConstraints(node, wanted) &&
+        !meetsConstraints(node, current),
+    )
+    .map(({ id }) => id)
+  if (added.length === 0) return null
+  const found = await readVolumes(volumes, added)
+  const stale = added.filter((id) =>
+    found.get(id)?.some((each) => volumes.includes(each.name) && isLocalVolume(each.options)),
+  )
+  if (stale.length === 0) return null
+  return {
+    service: name,
+    volumes: [...volumes],
+    text: `${name} could later start on ${nodeNames(stale, nodes)} with old data.`,
+    detail: `Its current data is on ${nodeNames(location.nodes, nodes)}. Keep the constraint ${current.join(', ')}.`,
   }
 }
 
@@ -131,9 +168,11 @@ async function locateStopped(
   )
   if (nodesWithVolume.length === 0)
     return foundVolumes.size < nodes.size ? { nodes: savedLocation?.nodes ?? [], mounts } : null
-  const eligibleHolders = nodesWithVolume.filter((node) =>
-    meetsConstraints(node, specFacts(after).constraints),
-  )
-  const candidates = (eligibleHolders.length > 0 ? eligibleHolders : nodesWithVolume).map(({ id }) => id)
+  const narrow = (holders: readonly SwarmNode[], spec: Json): readonly SwarmNode[] => {
+    const eligible = holders.filter((node) => meetsConstraints(node, specFacts(spec).constraints))
+    return eligible.length > 0 ? eligible : holders
+  }
+  // The current constraints take precedence, because a move leaves an old copy on the previous node.
+  const candidates = narrow(narrow(nodesWithVolume, before), after).map(({ id }) => id)
   return { nodes: candidates, mounts, isAmbiguous: candidates.length > (replicaCount(after) ?? 0) }
 }

@@ -154,7 +154,7 @@ export function maxTasksPerNode(spec: Json): number {
   return hasHostPort ? 1 : specFacts(spec).needs.maxPerNode || Infinity
 }
 
-function constraintFor({ id, hostname }: SwarmNode, nodes: Nodes): string {
+export function constraintFor({ id, hostname }: SwarmNode, nodes: Nodes): string {
   const isUnique = [...nodes.values()].every((node) => node.id === id || node.hostname !== hostname)
   return isUnique ? `node.hostname==${hostname}` : `node.id==${id}`
 }

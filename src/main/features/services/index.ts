@@ -25,6 +25,7 @@ export { changeService, isOutOfSequence, staleValueError, type SpecChange } from
 export { createService, draftToSpec, checkPortConflicts } from './createService.ts'
 export { locateData, readMountedTasks } from './dataLocation.ts'
 export {
+  constraintFor,
   findNodeMoveRisk,
   dataLeftBehindError,
   mountsOf,

@@ -80,7 +80,7 @@ async function prepareSave(
 ): Promise<(specs: SpecPair) => Promise<StackFileResult>> {
   const none = async (): Promise<StackFileResult> => ({ warnings: [] })
   if (request.stackFile !== true) return none
-  const { Spec: before } = await readService(context.engine, request.service, context.signal)
+  const before = request.before ?? (await readService(context.engine, request.service, context.signal)).Spec
   const wanted = [before, change(before)] as const
   if (findAffectedStack(wanted) === null) return none
   const file = await prepareStackFileChange(context, wanted)

@@ -14,9 +14,9 @@ import { changeService, readMountedTasks } from '../services/index.ts'
 type Nodes = ReadonlyMap<string, SwarmNode>
 
 const constraintsOf = (spec: RawSpec): readonly string[] => spec.TaskTemplate.Placement?.Constraints ?? []
-const ownConstraints = (spec: RawSpec, pin: Pin | null): string[] =>
+export const ownConstraints = (spec: RawSpec, pin: Pin | null): string[] =>
   constraintsOf(spec).filter((each) => pin?.constraints.includes(each) !== true)
-const withConstraints = (spec: RawSpec, constraints: readonly string[]): RawSpec => ({
+export const withConstraints = (spec: RawSpec, constraints: readonly string[]): RawSpec => ({
   ...spec,
   TaskTemplate: {
     ...spec.TaskTemplate,

@@ -37,31 +37,39 @@ export interface StoppedService {
  * to those nodes even if it is started outside Swarmdeck.
  * @param journal lets Swarmdeck restart the service after a crash
  */
-export function stopServiceStep(
-  { id, name, replicas, gainsLocalData }: StoppedService,
-  journal: ReplicaJournal,
-): Step {
+export function stopServiceStep(service: StoppedService, journal: ReplicaJournal): Step {
+  const { id, name } = service
   return {
     title: `Stop ${name}`,
     async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
-      const stop = async (engine: Engine, requestSignal: AbortSignal): Promise<void> => {
-        const apply = async (service: RawService): Promise<RawSpec> => {
-          const { pins } = journal
-          const dataNodes = pins && (await findDataNodes(engine, service, requestSignal, gainsLocalData))
-          const spec = dataNodes ? addPin(service, dataNodes, tools.state().nodes, pins) : service.Spec
-          return scaledTo(spec, 0)
-        }
-        await changeService(engine, id, { apply }, requestSignal)
-      }
-      // Write the journal entry first, because the request may take effect even if its response is lost.
-      journal.note({ id, name, from: replicas, to: 0 })
-      if ((yield* retryRequest(tools, signal, stop)) === null) return { state: 'stopped' }
+      if (!(yield* requestStop(service, journal, tools, signal))) return { state: 'stopped' }
       const result = yield* watch(tools, signal, watchServiceUpdate(id, false))
       if (result === null) return { state: 'stopped' }
       if (result.state === 'converged') return { state: 'done', detail: result.detail }
       throw new AppError('engine.failed', `${name} could not be scaled to 0. ${result.detail}.`)
     },
   }
+}
+
+/** Like `stopServiceStep`, but does not wait for the tasks. Returns false if the operation was stopped first. */
+export async function* requestStop(
+  { id, name, replicas, gainsLocalData }: StoppedService,
+  journal: ReplicaJournal,
+  tools: StepTools,
+  signal: AbortSignal,
+): AsyncGenerator<StepProgress, boolean> {
+  const stop = async (engine: Engine, requestSignal: AbortSignal): Promise<void> => {
+    const apply = async (service: RawService): Promise<RawSpec> => {
+      const { pins } = journal
+      const dataNodes = pins && (await findDataNodes(engine, service, requestSignal, gainsLocalData))
+      const spec = dataNodes ? addPin(service, dataNodes, tools.state().nodes, pins) : service.Spec
+      return scaledTo(spec, 0)
+    }
+    await changeService(engine, id, { apply }, requestSignal)
+  }
+  // Write the journal entry first, because the request may take effect even if its response is lost.
+  journal.note({ id, name, from: replicas, to: 0 })
+  return (yield* retryRequest(tools, signal, stop)) !== null
 }
 
 /** Prevents crash recovery from restarting these services. Call the returned function to reenable recovery. */

@@ -18,6 +18,7 @@ export interface VolumeSpec {
 const volumeRecord = z.object({
   Name: z.string(),
   Driver: text,
+  Labels: z.record(z.string(), z.string()).nullish(),
   Options: z
     .record(z.string(), z.string())
     .nullish()

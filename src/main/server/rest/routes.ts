@@ -89,6 +89,7 @@ export const routes: readonly Route[] = [
   route('PATCH', '/api/swarm/services/:service', 'Update a service', act('service.edit')),
   route('DELETE', '/api/swarm/services/:service', 'Remove a service', act('service.remove')),
   route('POST', '/api/swarm/services/:service/scale', 'Scale a service', act('service.scale')),
+  route('POST', '/api/swarm/services/:service/move', 'Move a service with its data', act('service.move')),
   route('PUT', '/api/swarm/services/:service/image', 'Update the image of a service', act('service.image')),
   route('POST', '/api/swarm/services/:service/rollback', 'Roll back a service', act('service.rollback')),
   route('POST', '/api/swarm/services/:service/restart', 'Restart a service', act('service.restart')),

@@ -1,0 +1,39 @@
+// After a service has moved, its earlier backups belong to the new volume. The manifests in the destination stay unchanged.
+import { z } from 'zod'
+import type { BackupManifest } from '../../../shared/model/backup.ts'
+import { dataIdOf, dataIdOfBackup, isLegacy } from './backupIdentity.ts'
+
+const location = z.object({ volume: z.string(), hostname: z.string(), reference: z.string() })
+export const recordedMove = z.object({
+  swarmId: z.string(),
+  at: z.string(),
+  services: z.array(z.string()),
+  source: location,
+  target: location,
+})
+export type RecordedMove = z.infer<typeof recordedMove>
+
+const dataIdAt = ({ volume, reference }: RecordedMove['source']): string =>
+  dataIdOf({ source: { kind: 'volume', volume, node: reference }, name: volume })
+
+/**
+ * Also changes the name and node, because rules find backups by name, and the old node may be removed.
+ * @param moves oldest first
+ */
+export const applyMoves = (
+  manifest: BackupManifest,
+  swarmId: string | undefined,
+  moves: readonly RecordedMove[],
+): BackupManifest =>
+  moves.reduce((backup, { source, target, ...move }) => {
+    if (move.swarmId !== swarmId || backup.createdAt > move.at) return backup
+    if (backup.kind !== 'volume' && backup.node === source.hostname && move.services.includes(backup.name))
+      return { ...backup, node: target.hostname }
+    if (dataIdOfBackup(backup) !== dataIdAt(source)) return backup
+    return {
+      ...backup,
+      name: target.volume,
+      node: target.hostname,
+      ...(!isLegacy(backup) && { dataId: dataIdAt(target) }),
+    }
+  }, manifest)

@@ -1,0 +1,75 @@
+// Lists the files of a volume. Paths hold one character per byte (Latin-1), because file names need not be UTF-8.
+import { posix } from 'node:path'
+import { AppError } from '../../../../shared/errors.ts'
+
+export interface FileEntry {
+  /** `.`, or a path that starts with `./`. */
+  readonly path: string
+  readonly kind: 'folder' | 'file' | 'symlink' | 'special'
+  /** Includes the file type bits. */
+  readonly mode: number
+  /** `uid:gid`. */
+  readonly owner: string
+  readonly size: number
+  readonly mtime: number
+  readonly ctime: number
+  readonly inode: string
+  readonly device: string
+  /** For a hard link, the first path with the same inode. Null for that first path. */
+  readonly linkTo: string | null
+}
+export type FileList = ReadonlyMap<string, FileEntry>
+
+const MAX_FILES = 1_000_000
+const KINDS: Readonly<Record<number, FileEntry['kind']>> = { 4: 'folder', 8: 'file', 10: 'symlink' }
+
+/** Records end with two slashes, which no path contains. Sockets cannot be copied. */
+export const LIST_SCRIPT = `find . ! -type s -exec stat -c '%f %u:%g %s %Y %Z %d:%i %t:%T %n//' {} +`
+
+export function parseFileList(output: string): FileList {
+  const records = output.split('//\n').slice(0, -1)
+  if (records.length > MAX_FILES) throw tooLargeError()
+  const rows = records
+    .map((record) => {
+      const fields = record.split(' ')
+      return { fields, path: fields.slice(7).join(' ') }
+    })
+    .sort((a, b) => (a.path < b.path ? -1 : 1))
+  const files = new Map<string, FileEntry>()
+  const firstPaths = new Map<string, string>()
+  for (const { fields, path } of rows) {
+    // A running service can rename or replace a folder during the listing.
+    if (files.has(path) || (path !== '.' && files.get(posix.dirname(path))?.kind !== 'folder')) continue
+    const [hexMode = '', owner = '', size, mtime, ctime, inode = '', device = ''] = fields
+    const mode = Number.parseInt(hexMode, 16)
+    const kind = KINDS[mode >> 12] ?? 'special'
+    const linkTo = kind === 'file' ? (firstPaths.get(inode) ?? null) : null
+    if (kind === 'file' && linkTo === null) firstPaths.set(inode, path)
+    const numbers = { size: kind === 'file' ? Number(size) : 0, mtime: Number(mtime), ctime: Number(ctime) }
+    files.set(path, { path, kind, mode, owner, inode, device, linkTo, ...numbers })
+  }
+  if (!files.has('.'))
+    throw new AppError('host.commandFailed', 'The files of the volume could not be listed.')
+  return files
+}
+
+export const tooLargeError = (): AppError =>
+  new AppError(
+    'input.invalid',
+    'The volume is too large to move. The limits are 1,000,000 files and 2 TiB.',
+    {
+      hint: 'Back up the volume, and restore the backup on the other node.',
+    },
+  )
+
+/** Compares a file with its copy. */
+export const hasSameAttributes = (a: FileEntry, b: FileEntry | undefined): boolean =>
+  a.mode === b?.mode &&
+  a.owner === b.owner &&
+  a.size === b.size &&
+  a.device === b.device &&
+  a.linkTo === b.linkTo
+
+/** Compares two listings of one file. Every write updates the ctime, and programs cannot reset it. */
+export const isUntouched = (a: FileEntry, b: FileEntry | undefined): boolean =>
+  a.ctime === b?.ctime && a.mtime === b.mtime && a.inode === b.inode && hasSameAttributes(a, b)

@@ -1,0 +1,157 @@
+// Ends a move from any phase, after success, failure, cancellation or a crash. A committed move is completed,
+// and any other move is reverted.
+import { AppError } from '../../../../shared/errors.ts'
+import { errorMessage } from '../../../../shared/util/errorMessage.ts'
+import type { StepTools } from '../../../core/actions/acceptedAction.ts'
+import { formatList } from '../../../core/actions/consequence.ts'
+import { removeContainer } from '../../../core/containers/createContainer.ts'
+import { readService, replicasOf, type RawSpec } from '../../../core/state/read/rawService.ts'
+import { changeService } from '../../services/index.ts'
+import { returnToNode, scaledTo } from '../stopServices.ts'
+import { inspectVolume, removeVolume } from '../volumeApi.ts'
+import { helperName, MOVE_LABEL, placeSpec, type Move, type MovedService, type Side } from './moveRecord.ts'
+import { isOnTarget, request, switchService, type Progress } from './switchServices.ts'
+
+const CLEANUP_TIMEOUT_MS = 30_000
+
+type Specs = ReadonlyMap<MovedService, RawSpec>
+
+export async function* finishMove(move: Move, tools: StepTools, signal: AbortSignal): Progress {
+  const { pins } = move.tools.replicaJournal
+  if (move.record.phase === 'settled') {
+    await cleanUp(move)
+    return
+  }
+  try {
+    yield* settleServices(move, tools, signal)
+    move.save({ phase: 'settled' })
+    await cleanUp(move)
+    if (pins && move.result === 'source')
+      for (const { id } of move.record.services) yield* returnToNode(id, pins, tools, signal)
+  } finally {
+    for (const { id } of move.record.services) pins?.releaseLater(id)
+  }
+}
+
+async function* settleServices(move: Move, tools: StepTools, signal: AbortSignal): Progress {
+  const { phase } = move.record
+  const specs = yield* readSpecs(move, tools, signal)
+  if (phase === 'committed' && ![...specs].some(([service, spec]) => isOnTarget(spec, service))) {
+    move.warnings.add('Someone else changed or removed the service during the move')
+    return
+  }
+  // Someone may have started a service on the target while Swarmdeck was not running.
+  const runsOnTarget = [...specs].some(
+    ([service, spec]) => isOnTarget(spec, service) && replicasOf(spec) !== 0,
+  )
+  const side = phase === 'committed' || (phase === 'switching' && runsOnTarget) ? 'target' : 'source'
+  if (phase === 'switching') {
+    if (side === 'target') move.save({ keepsCopies: true })
+    for (const [service, spec] of specs)
+      if (isOnTarget(spec, service) !== (side === 'target'))
+        yield* switchService(move, service, side, tools, signal)
+  }
+  for (const service of move.stopped) {
+    if (specs.has(service)) yield* startService(move, service, tools, signal)
+    else move.tools.replicaJournal.forget(service.id)
+  }
+  move.result = side
+  if (side === 'target') yield* updateReferences(move, specs, tools, signal)
+}
+
+/** Omits services that have been removed. */
+async function* readSpecs({ record }: Move, tools: StepTools, signal: AbortSignal): Progress<Specs> {
+  const specs = new Map<MovedService, RawSpec>()
+  for (const service of record.services) {
+    try {
+      const { Spec } = yield* request(tools, signal, (engine, each) => readService(engine, service.id, each))
+      specs.set(service, Spec)
+    } catch (error) {
+      if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
+    }
+  }
+  return specs
+}
+
+/** Restores the replica count, without waiting for the tasks. */
+export async function* startService(
+  move: Move,
+  service: MovedService,
+  tools: StepTools,
+  signal: AbortSignal,
+): Progress {
+  const { id, name, replicas } = service
+  move.tools.replicaJournal.note({ id, name, from: replicas, to: 0 })
+  yield* request(tools, signal, async (engine, each) => {
+    if (replicasOf((await readService(engine, id, each)).Spec) === 0)
+      await changeService(engine, id, { apply: ({ Spec }) => scaledTo(Spec, replicas) }, each)
+  })
+  move.tools.replicaJournal.forget(id)
+  move.stopped.delete(service)
+}
+
+/** Updates backup rules, the backup history and stack files. */
+async function* updateReferences(
+  { record, tools, warnings }: Move,
+  specs: Specs,
+  steps: StepTools,
+  signal: AbortSignal,
+): Progress {
+  const { nodes, volumes, stackFile } = record
+  for (const { source, target } of volumes) {
+    tools.moves.moveBackupHistory({
+      services: record.services.map(({ name }) => name),
+      source: { ...nodes.source, volume: source },
+      target: { ...nodes.target, volume: target },
+    })
+    const rules = tools.followMove({ from: source, to: target, nodes: [nodes.target], isOldInUse: false })
+    if (rules.length > 0)
+      yield { detail: 'Updating backup rules', log: [`Updated the backup rules ${formatList(rules)}`] }
+  }
+  for (const [service, spec] of specs) {
+    const before = placeSpec(spec, service, record, 'source')
+    const after = placeSpec(spec, service, record, 'target')
+    try {
+      const save = yield* request(steps, signal, (engine, each) =>
+        tools.stackFile.prepareWrite(
+          { engine, tools, signal: each },
+          { service: service.id, stackFile, before },
+          () => after,
+        ),
+      )
+      const saved = await save([before, after])
+      saved.onEnd?.('converged', `Moved ${service.name} to ${nodes.target.hostname}`)
+      for (const warning of saved.warnings) warnings.add(warning)
+    } catch (error) {
+      if (signal.aborted) throw error
+      warnings.add(`The stack’s file was not updated. ${errorMessage(error)}`)
+    }
+  }
+}
+
+/** If a node is unreachable, the journal entry stays, so that the cleanup is repeated later. */
+async function cleanUp(move: Move): Promise<void> {
+  const results = await Promise.allSettled([cleanUpNode(move, 'source'), cleanUpNode(move, 'target')])
+  if (results.every(({ status }) => status === 'fulfilled')) move.tools.moves.save(move.operationId, null)
+  else move.warnings.add('Swarmdeck finishes the cleanup when both nodes are reachable')
+}
+
+async function cleanUpNode(move: Move, side: Side): Promise<void> {
+  const { id, volumes, nodes, keepsCopies } = move.record
+  const signal = AbortSignal.timeout(CLEANUP_TIMEOUT_MS)
+  if (!(await move.tools.clusterState(signal)).nodes.has(nodes[side].id)) return
+  const engine = await move.connect(side, signal)
+  for (const { [side]: volume } of volumes) {
+    await removeContainer(engine, helperName(id, volume), signal)
+    if (side === 'source' || keepsCopies) continue
+    if ((await inspectVolume(engine, volume, signal))?.Labels?.[MOVE_LABEL] !== id) continue
+    try {
+      await removeVolume(engine, volume, false, signal)
+    } catch (error) {
+      if (!(error instanceof AppError) || error.code !== 'volume.inUse') throw error
+      move.warnings.add(
+        `The copy ${volume} stays on ${nodes.target.hostname}, because a container has used it`,
+      )
+    }
+  }
+}

@@ -1,0 +1,231 @@
+// Moves services between two real nodes, with failures and crashes.
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { canStartLab, freshLab, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
+import { eventually } from '../../../../testing/lab/eventually.ts'
+import { killDuringStep } from '../../../../testing/lab/killDuringStep.ts'
+import { formatOperation } from '../../../../testing/lab/labApp.ts'
+import {
+  atStep,
+  freshFolder,
+  removeFolder,
+  startLabInstance,
+  type LabInstance,
+} from '../../../../testing/lab/labInstance.ts'
+
+const REGISTRY = 'registry.lab:5000'
+const STOP_STEP = 2
+const START_STEP = 4
+const FILL = String.raw`cd /data; mkdir -p deep/empty; head -c 9000000 /dev/urandom >deep/large; ln deep/large hard
+  for name in 'line\nbreak' 'latin\351' 'back\\slash' "it's"; do echo 1 >"$(printf "$name")"; done
+  echo 1 >setuid; chown 3000000000:998 setuid; chmod 4750 setuid; ln -s /etc/passwd link; chown -h 5:6 link
+  mkfifo fifo; mknod null c 1 3; chown 999:999 .; chmod 700 .; chmod 3775 deep`
+const DESCRIBE = `cd /data; { find . -exec stat -c '%N %f %u:%g %h %t:%T' {} +; find . -type f -exec md5sum {} +; } | sort`
+
+describe.skipIf(!canStartLab)('moving a service, on the lab', { timeout: 600_000 }, () => {
+  const folder = freshFolder()
+  let lab: FreshLab
+  let swarmdeck: LabInstance
+  let connection = ''
+  let service = ''
+  const docker = async (node: string, ...args: string[]): Promise<string> =>
+    (await lab.exec(node, 'docker', ...args)).trim()
+  const inTask = async (node: string, ...command: string[]): Promise<string> =>
+    docker(node, 'exec', await docker(node, 'ps', '-q', '--filter', `name=^${service}.1`), ...command)
+  const volumesOn = (node: string) => docker(node, 'volume', 'ls', '-q', '--filter', `name=${service}`)
+  const inspect = (field: string) =>
+    docker('node1', 'service', 'inspect', '-f', `{{.Spec.${field}}}`, service)
+  const moveTo = (node: string) => ({ kind: 'service.move', service, node }) as const
+
+  async function startSwarmdeck(): Promise<void> {
+    swarmdeck = await startLabInstance(lab, folder)
+    connection = await swarmdeck.connect('node1')
+    await swarmdeck.app.handlers.services.list({ connectionId: connection }, swarmdeck.context)
+  }
+  async function create(name: string, target: string, ...rest: string[]): Promise<void> {
+    service = name
+    const flags = `--constraint node.hostname==node1 --mount source=${name},target=${target} --update-monitor 3s --restart-delay 100ms`
+    await docker('node1', 'service', 'create', '--name', name, ...flags.split(' '), ...rest)
+  }
+  /** The service takes the whole grace period to stop, unless `script` handles SIGTERM. */
+  async function createWithFiles(name: string, script = ':', grace = '1s'): Promise<string> {
+    await create(
+      name,
+      '/data',
+      '--stop-grace-period',
+      grace,
+      '--no-healthcheck',
+      '-e',
+      'NODE={{.Node.Hostname}}',
+      `${REGISTRY}/web:1.0`,
+      'sh',
+      '-c',
+      `${script}; sleep 100000 & wait`,
+    )
+    await inTask('node1', 'sh', '-ec', FILL)
+    return inTask('node1', 'sh', '-c', DESCRIBE)
+  }
+  async function move(node: string, state = 'converged') {
+    const operation = await swarmdeck.runToEnd(connection, moveTo(node), 400_000)
+    expect(operation.state, formatOperation(operation)).toBe(state)
+    return operation
+  }
+  const expectRunning = (node: string, files: string) =>
+    eventually(async () => {
+      expect(await inTask(node, 'sh', '-c', DESCRIBE)).toBe(files)
+      for (const each of ['node1', 'node2'])
+        expect(await docker(each, 'ps', '-aq', '--filter', 'name=swarmdeck-move')).toBe('')
+    })
+  async function expectReverted(files: string): Promise<void> {
+    await eventually(async () => expect(await volumesOn('node2')).toBe(''))
+    await expectRunning('node1', files)
+  }
+
+  beforeAll(async () => {
+    lab = await freshLab({ hosts: 2, managers: 1 })
+    await startSwarmdeck()
+  })
+  afterEach(() => docker('node1', 'service', 'rm', service))
+  afterAll(async () => {
+    await swarmdeck.close()
+    await lab.down()
+    removeFolder(folder)
+  })
+
+  it('keeps owners, modes, links and the last write, and can move back', { tags: 'data' }, async () => {
+    await createWithFiles(
+      'files',
+      `trap 'echo $NODE | dd of=/data/hard bs=1 seek=2000000 conv=notrunc; exit' TERM`,
+      '30s',
+    )
+    const describeOld = (node: string) =>
+      docker(
+        node,
+        'run',
+        '--rm',
+        '--network=none',
+        '-v',
+        'files:/data',
+        `${REGISTRY}/web:1.0`,
+        'sh',
+        '-c',
+        DESCRIBE,
+      )
+    await move('node2')
+    const first = await describeOld('node1')
+    await expectRunning('node2', first)
+
+    await move('node1')
+    const second = await describeOld('node2')
+    expect(second).not.toBe(first)
+    await expectRunning('node1', second)
+    expect(await describeOld('node1')).toBe(first)
+  })
+
+  it('brings the image of an app that has no registry', async () => {
+    const label = 'swarmdeck.app.shop.abc'
+    await docker('node1', 'tag', `${REGISTRY}/web:1.0`, `${REGISTRY}/unpushed:abc`)
+    await docker('node1', 'node', 'update', '--label-add', `${label}=1`, 'node1')
+    const flags = `--constraint node.labels.${label}==1 --stop-grace-period 1s --no-healthcheck --no-resolve-image`
+    await create('shop', '/data', ...flags.split(' '), `${REGISTRY}/unpushed:abc`)
+    await move('node2')
+    expect(await inspect('TaskTemplate.Placement.Constraints')).toBe(
+      `[node.labels.${label}==1 node.hostname==node2]`,
+    )
+  })
+
+  it('stops nothing if the new node has too little space', async () => {
+    const files = await createWithFiles('full')
+    const path = `${await docker('node2', 'info', '-f', '{{.DockerRootDir}}')}/volumes`
+    await lab.exec('node2', 'mount', '-t', 'tmpfs', '-o', 'size=1m', 'tmpfs', path)
+    onTestFinished(async () => void (await lab.exec('node2', 'umount', '-l', path)))
+    const { steps } = await move('node2', 'failed')
+    expect(steps[0]?.detail).toContain('node2 has only')
+    await expectReverted(files)
+  })
+
+  it('returns to the old node if the service does not start', async () => {
+    const files = await createWithFiles('fails', '[ $NODE = node1 ] || exit 1')
+    await move('node2', 'failed')
+    await expectReverted(files)
+  })
+
+  it('keeps data that a failing service wrote on the new node', async () => {
+    await createWithFiles('writes', '[ $NODE = node1 ] || { echo new >/data/new; exit 1; }')
+    expect((await move('node2', 'failed')).error?.hint).toContain('may have newer data')
+    await move('node1')
+    expect(await inTask('node1', 'cat', '/data/new')).toBe('new')
+  })
+
+  it('restarts an unconstrained service on its old node after a failed copy, a cancel or a quit', async () => {
+    const files = await createWithFiles('stops', ':', '8s')
+    await docker('node1', 'service', 'update', '--constraint-rm', 'node.hostname==node1', service)
+    const runUntilStopping = async () =>
+      swarmdeck.until(
+        await swarmdeck.run(connection, moveTo('node2')),
+        (now) => atStep(/^Stop/)(now) && now.detail.includes('exit'),
+      )
+    const failing = await runUntilStopping()
+    await lab.exec('node2', 'sh', '-c', 'docker kill $(docker ps -q --filter name=swarmdeck-move)')
+    await swarmdeck.until(failing, ({ state }) => state === 'failed')
+    await expectReverted(files)
+
+    await swarmdeck.stop(await runUntilStopping())
+    await expectReverted(files)
+
+    await runUntilStopping()
+    expect(await swarmdeck.close()).toEqual({ unfinished: [] })
+    await expectReverted(files)
+    expect(await inspect('TaskTemplate.Placement.Constraints')).toBe('[]')
+    await startSwarmdeck()
+  })
+
+  it('reverts a move after SIGKILL during the stop, and completes it after SIGKILL during the start', async () => {
+    const files = await createWithFiles('killed', ':', '8s')
+    async function crash(step: number, replicas: string): Promise<void> {
+      await swarmdeck.close()
+      await killDuringStep(lab, folder, moveTo('node2'), step, () =>
+        eventually(async () => expect(await inspect('Mode.Replicated.Replicas')).toBe(replicas)),
+      )
+      await startSwarmdeck()
+    }
+    await crash(STOP_STEP, '0')
+    await eventually(async () => expect(await inspect('Mode.Replicated.Replicas')).toBe('1'))
+    await expectReverted(files)
+    await crash(START_STEP, '1')
+    await expectRunning('node2', files)
+  })
+
+  it('loses no acknowledged row of a PostgreSQL under constant writes', { timeout: 1_200_000 }, async () => {
+    await lab.lab('databases')
+    await create(
+      'db',
+      '/var/lib/postgresql/data',
+      '-e',
+      'POSTGRES_PASSWORD=secret',
+      `${REGISTRY}/postgres:15`,
+    )
+    const psql = 'PGPASSWORD=secret psql -h 127.0.0.1 -U postgres -qAt -v ON_ERROR_STOP=1'
+    const sql = (node: string, query: string) => inTask(node, 'sh', '-c', `${psql} -c "${query}"`)
+    await eventually(
+      async () => void (await sql('node1', 'CREATE TABLE events (id serial PRIMARY KEY, body text)')),
+    )
+    const insert = "INSERT INTO events (body) VALUES (repeat('x', 1000)) RETURNING id;"
+    const write = `while echo "${insert}"; do sleep 0.01; done | ${psql}`
+    const writer = lab.exec(
+      'node1',
+      'sh',
+      '-c',
+      'docker exec $(docker ps -q --filter name=^db.1) sh -c "$1" 2>/dev/null | tail -n 1',
+      'sh',
+      write,
+    )
+    await move('node2')
+    const acknowledged = Number(await writer)
+    expect(acknowledged).toBeGreaterThan(0)
+    await eventually(async () =>
+      expect(Number(await sql('node2', `SELECT count(*) FROM events WHERE id <= ${acknowledged}`))).toBe(
+        acknowledged,
+      ),
+    )
+  })
+})

@@ -1,0 +1,91 @@
+// The effects of a move on stack files, rules and backups, tested through the whole app on the demo swarm.
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
+import { startFastClock } from '../../../../testing/fastClock.ts'
+import { connectTestApp, type LabApp } from '../../../../testing/lab/labApp.ts'
+import { freshFolder, removeFolder } from '../../../../testing/lab/labInstance.ts'
+import {
+  clientOf,
+  planSavedFile,
+  runToSuccess,
+  serviceVerbs,
+} from '../../../../testing/storage/migrationFixture.ts'
+
+beforeAll(startFastClock)
+
+let demo: LabApp
+beforeAll(async () => {
+  demo = await connectTestApp(
+    () => ({ kind: 'demo', nodes: 3, services: 12 }),
+    () => [],
+    false,
+  )
+})
+afterAll(() => demo.close())
+
+async function deploy(stack: string, constraint: string, mounts = 'data:/data') {
+  const service = `
+    image: nginx:1.27
+    volumes: [${mounts}]
+    deploy: { update_config: { monitor: 100ms }, placement: { constraints: [${constraint}] } }`
+  const text = `services:\n  app:${service}\n  worker:${service}\nvolumes:\n  data:\n`
+  const source = { files: [{ path: 'stack.yml', text, encoding: 'utf8' as const }], compose: ['stack.yml'] }
+  const plan = await clientOf(demo).stacks.plan({
+    connectionId: demo.connectionId,
+    stack,
+    prune: false,
+    resolveImage: 'never',
+    source,
+  })
+  return runToSuccess(demo, { kind: 'stack.deploy', stack, plan: plan.id })
+}
+
+it('stack files, rules and backups follow a move and the move back, and old files are refused', async () => {
+  const { connectionId } = demo
+  const client = clientOf(demo)
+  const path = freshFolder()
+  onTestFinished(() => removeFolder(path))
+  await deploy('m', 'node.hostname == demo-node1')
+  await client.backups.saveDestination({ name: 'disk', place: { kind: 'folder', path }, isNew: true })
+  const backup = {
+    kind: 'backup.create' as const,
+    destination: 'disk',
+    sources: [{ kind: 'volume' as const, volume: 'm_data', node: 'demo-node1' }],
+  }
+  await runToSuccess(demo, backup)
+  const when = { kind: 'schedule', words: 'daily at 03:00', cron: '0 3 * * *', timeZone: 'UTC' } as const
+  await client.automation.add({ connectionId, name: 'Nightly', on: false, when, actions: [backup] })
+
+  async function moveTo(node: string, volume: string): Promise<void> {
+    const move = { kind: 'service.move', service: 'm_app', node } as const
+    expect(JSON.stringify(await demo.preview(move))).toContain('m_worker also moves')
+    const { detail } = await runToSuccess(demo, move)
+    expect(serviceVerbs(await planSavedFile(demo, 'm')), detail).toEqual(['leave', 'leave'])
+    const rules = await client.automation.watch({ connectionId })[Symbol.asyncIterator]().next()
+    expect(rules.value).toMatchObject({ rules: [{ actions: [{ sources: [{ volume, node }] }] }] })
+    expect(await client.backups.newest({ connectionId })).toMatchObject([
+      { dataId: `volume:${volume}@${node}` },
+    ])
+    await expect(demo.preview(move)).rejects.toMatchObject({ field: 'node' })
+    for (const constraint of ['node.hostname == demo-node1', ''])
+      await expect(deploy('m', constraint)).rejects.toMatchObject({ code: 'data.atRisk' })
+  }
+  await moveTo('demo-node2', 'm_data')
+  await moveTo('demo-node1', 'm_data-2')
+}, 120_000)
+
+it('stopped services stay stopped, and an old file cannot start them on the old copy', async () => {
+  await deploy('s', 'node.hostname == demo-node1')
+  await demo.preview({ kind: 'service.move', service: 's_app', node: 'demo-node2' })
+  for (const service of ['s_app', 's_worker'])
+    await runToSuccess(demo, { kind: 'service.scale', service, replicas: 0 })
+  const { steps } = await runToSuccess(demo, { kind: 'service.move', service: 's_app', node: 'demo-node2' })
+  expect(steps.map(({ detail }) => detail)).toContain('The service stays stopped')
+  await expect(deploy('s', 'node.hostname == demo-node1')).rejects.toMatchObject({ code: 'data.atRisk' })
+}, 120_000)
+
+it('refuses to leave a writable host path behind', async () => {
+  await deploy('b', 'node.hostname == demo-node1', 'data:/data, /srv/files:/files')
+  await expect(demo.preview({ kind: 'service.move', service: 'b_app', node: 'demo-node2' })).rejects.toThrow(
+    '/srv/files',
+  )
+}, 120_000)

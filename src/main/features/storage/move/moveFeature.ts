@@ -1,0 +1,107 @@
+// Provides `service.move`, and finishes the moves that a crash or an unreachable node left in the journal.
+import { errorMessage } from '../../../../shared/util/errorMessage.ts'
+import { bindTools, defineAction } from '../../../core/actions/defineAction.ts'
+import { runToEnd } from '../../../core/actions/steps.ts'
+import type { ActionTools, GetTools } from '../../../core/actions/tools.ts'
+import type { Core } from '../../../core/core.ts'
+import { finishMove } from './finishMove.ts'
+import { previewMove } from './movePreview.ts'
+import { Move, moveRecord, type MoveRecord, type MoveTools, type VolumeRelocation } from './moveRecord.ts'
+import { runMove } from './runMove.ts'
+
+const POLL_INTERVAL_MS = 1000
+const RETRY_DELAY_MS = 15_000
+const RECOVERY_TIMEOUT_MS = 5 * 60_000
+
+export const moveActions = {
+  'service.move': defineAction<'service.move', MoveTools>({ preview: previewMove, run: runMove }),
+}
+
+interface MoveFeatureDeps {
+  /** Must not retry credentials that a node has rejected, because the recovery repeats. */
+  readonly tools: GetTools
+  /** The journal of operations. */
+  readonly journal: {
+    setRecovery(id: string, state: object | null): void
+    recoveries(): ReadonlyArray<{ id: string; connectionId: string; state: unknown; isForeign: boolean }>
+    forget(id: string): void
+  }
+  readonly moveBackupHistory: (connectionId: string, relocation: VolumeRelocation) => void
+}
+
+export function createMoveFeature(
+  { clusters, deps, work }: Core,
+  { tools, journal, moveBackupHistory }: MoveFeatureDeps,
+) {
+  /** The IDs of the services that this process could not restart, by operation ID. */
+  const leftStopped = new Map<string, readonly string[]>()
+  const readEntries = () =>
+    journal.recoveries().flatMap((entry) => {
+      const record = moveRecord.safeParse(entry.state).data
+      return record === undefined ? [] : { ...entry, record }
+    })
+  const extendTools = (common: ActionTools): MoveTools => ({
+    ...common,
+    moves: {
+      list: () =>
+        readEntries().flatMap(({ connectionId, record }) =>
+          connectionId === common.connection.id ? record : [],
+        ),
+      save: (id, record) => journal.setRecovery(id, record),
+      release: (id, serviceIds) => {
+        if (serviceIds.length > 0) leftStopped.set(id, serviceIds)
+        schedule(id, RETRY_DELAY_MS)
+      },
+      moveBackupHistory: (relocation) => moveBackupHistory(common.connection.id, relocation),
+    },
+  })
+
+  function schedule(operationId: string, delayMs: number): void {
+    setTimeout(() => void attempt(operationId), delayMs).unref()
+  }
+
+  async function attempt(operationId: string): Promise<void> {
+    if (work.signal.aborted) return
+    try {
+      const entry = readEntries().find(({ id }) => id === operationId)
+      if (entry === undefined) return
+      if (!(await recover(operationId, entry.connectionId, entry.record)))
+        return schedule(operationId, POLL_INTERVAL_MS)
+      journal.forget(operationId)
+    } catch (error) {
+      deps.log('warn', 'An interrupted move could not be finished yet', { error: errorMessage(error) })
+    }
+    schedule(operationId, RETRY_DELAY_MS)
+  }
+
+  /** Returns false if the cluster cannot be changed yet. */
+  async function recover(operationId: string, id: string, record: MoveRecord): Promise<boolean> {
+    const state = clusters.snapshot(id)
+    if (state?.synced !== true || clusters.connection(id).readOnly) return false
+    const move = new Move(record, extendTools(tools({ id, name: clusters.connection(id).name })))
+    move.operationId = operationId
+    for (const service of record.services)
+      if (leftStopped.get(operationId)?.includes(service.id) === true) move.stopped.add(service)
+    // After a crash in the `copying` phase, the replica journal restarts the services.
+    if (record.phase === 'switching' || record.phase === 'committed') {
+      for (const service of record.services) if (service.replicas > 0) move.stopped.add(service)
+      move.save({ keepsCopies: true })
+    }
+    const steps = {
+      engine: (signal: AbortSignal) => clusters.engine(id, signal),
+      state: () => clusters.snapshot(id) ?? state,
+    }
+    await runToEnd(
+      finishMove(move, steps, AbortSignal.any([work.signal, AbortSignal.timeout(RECOVERY_TIMEOUT_MS)])),
+    )
+    if (move.result !== null)
+      deps.log('info', 'Recovered an interrupted move', {
+        node: record.nodes[move.result].hostname,
+        warnings: [...move.warnings],
+      })
+    return true
+  }
+
+  for (const { id, isForeign } of readEntries()) if (!isForeign) schedule(id, POLL_INTERVAL_MS)
+  return { actions: bindTools(moveActions, extendTools) }
+}

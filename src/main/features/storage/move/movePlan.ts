@@ -1,0 +1,283 @@
+// Finds the services and volumes that move together, and refuses a move that would leave data behind.
+import { randomBytes } from 'node:crypto'
+import type { ActionOf } from '../../../../shared/actions/index.ts'
+import { imageLabelPrefix } from '../../../../shared/apps/appRecord.ts'
+import { AppError } from '../../../../shared/errors.ts'
+import type { SwarmNode } from '../../../../shared/model/node.ts'
+import { volumeKind } from '../../../../shared/storage/shareOptions.ts'
+import { meetsConstraints } from '../../../../shared/swarm/constraintMatch.ts'
+import { formatList } from '../../../core/actions/consequence.ts'
+import type { ActionContext } from '../../../core/actions/defineAction.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import type { ClusterState } from '../../../core/state/clusterState.ts'
+import { getNode } from '../../../core/state/read/nodes.ts'
+import { readService, replicasOf, type RawService } from '../../../core/state/read/rawService.ts'
+import {
+  constraintFor,
+  findUnschedulable,
+  locateData,
+  nodeNames,
+  readMountedTasks,
+  specFacts,
+} from '../../services/index.ts'
+import { ownConstraints, withConstraints } from '../nodePin.ts'
+import { readServiceMounts } from '../serviceMounts.ts'
+import { inspectVolume, listVolumeContainers } from '../volumeApi.ts'
+import { compareLocations } from '../volumeLocation.ts'
+import { helperName, type MovedService, type MoveRecord, type MoveTools, type Side } from './moveRecord.ts'
+
+export type MoveAction = ActionOf<'service.move'>
+type Context = ActionContext<MoveTools>
+
+export interface MovePlan {
+  readonly record: MoveRecord
+  readonly requested: RawService
+  readonly services: ReadonlyArray<{ readonly raw: RawService; readonly moved: MovedService }>
+  readonly nodes: Readonly<Record<Side, SwarmNode>>
+}
+
+const refuse = (message: string, hint: string): AppError => new AppError('engine.conflict', message, { hint })
+const nodeError = (message: string): AppError =>
+  new AppError('input.invalid', message, { field: 'node', hint: 'Choose another node.' })
+
+/** An app without a registry requires a node label that marks the nodes with its image. */
+export const isImageConstraint = (constraint: string): boolean =>
+  constraint.startsWith(`node.labels.${imageLabelPrefix}`)
+
+/** @param running the move that repeats its own checks, if any */
+export async function planMove(
+  action: MoveAction,
+  context: Context,
+  running?: MoveRecord,
+): Promise<MovePlan> {
+  const { engine, tools, signal } = context
+  const [state, requested, target, mounts] = await Promise.all([
+    tools.clusterState(signal),
+    readService(engine, action.service, signal),
+    getNode(engine, action.node, signal),
+    readServiceMounts(engine, signal),
+  ])
+  const id = running?.id ?? randomBytes(6).toString('hex')
+  const { Name: name } = requested.Spec
+  if (specFacts(requested.Spec).localVolumes.length === 0) throw noVolumeError(name)
+  assertMovable(requested, state)
+  const source = await locateService(requested, state, context)
+  if (source.id === target.id) throw nodeError(`The data of ${name} is already on ${target.hostname}.`)
+  if (source.state === 'down')
+    throw refuse(
+      `${source.hostname}, which has the data of ${name}, is down.`,
+      'Start the node, or restore a backup on another node.',
+    )
+  const nodes = { source, target }
+  const describe = (raw: RawService) => ({ raw, moved: describeService(raw, nodes, state, tools) })
+  const services = new Map([[requested.ID, describe(requested)]])
+  const connect = async (node: SwarmNode) => (await tools.nodeHost(node.id, signal)).engine(signal)
+  const engines = { source: await connect(source), target: await connect(target) }
+
+  const volumes: MoveRecord['volumes'] = []
+  const isReserved = (volume: string): boolean =>
+    mounts.has(volume) || volumes.some((each) => each.target === volume)
+  // The loop also visits the services that it adds.
+  for (const { raw } of services.values()) {
+    for (const volume of specFacts(raw.Spec).localVolumes) {
+      if (
+        volumes.some((each) => each.source === volume) ||
+        !(await needsCopy(volume, engines, nodes, signal))
+      )
+        continue
+      const chosen = running?.volumes.find((each) => each.source === volume)
+      volumes.push(
+        chosen ?? { source: volume, target: await findFreeName(engines.target, volume, isReserved, signal) },
+      )
+      for (const user of mounts.get(volume) ?? []) {
+        if (services.has(user.id)) continue
+        const other = await readService(engine, user.id, signal)
+        assertMovable(other, state)
+        const node = await locateService(other, state, context)
+        if (node.id !== source.id)
+          throw refuse(
+            `${user.name} uses another volume named ${volume}, on ${node.hostname}.`,
+            'Give the two volumes different names first.',
+          )
+        services.set(user.id, describe(other))
+      }
+    }
+  }
+  if (volumes.length === 0) throw noVolumeError(name)
+  const record: MoveRecord = {
+    kind: 'service.move',
+    id,
+    phase: 'copying',
+    keepsCopies: false,
+    stackFile: action.stackFile,
+    nodes: { source: describeNode(source, state), target: describeNode(target, state) },
+    volumes,
+    services: [...services.values()].map(({ moved }) => moved),
+  }
+  assertNotMoving(record, tools)
+  await assertNoOtherUsers(engines.source, record, signal)
+  return { record, requested, services: [...services.values()], nodes }
+}
+
+const noVolumeError = (service: string): AppError =>
+  refuse(
+    `${service} has no local volume to move.`,
+    'To run the service on another node, edit its constraints.',
+  )
+
+export function assertNotMoving({ id, services }: MoveRecord, { moves }: MoveTools): void {
+  const busy = moves
+    .list()
+    .flatMap((other) => (other.id === id || other.phase === 'settled' ? [] : other.services))
+    .find((service) => services.some((each) => each.id === service.id))
+  if (busy !== undefined)
+    throw refuse(`${busy.name} is already being moved.`, 'Wait until that move has finished.')
+}
+
+function assertMovable({ ID, Spec, UpdateStatus }: RawService, state: ClusterState): void {
+  const { Name: name } = Spec
+  if (!Spec.Mode.Replicated)
+    throw refuse(
+      `${name} is a global service or a job, so it cannot be stopped for the move.`,
+      'Remove that service, or unmount the volume from it.',
+    )
+  if (UpdateStatus?.State === 'updating' || UpdateStatus?.State === 'rollback_started')
+    throw refuse(`${name} is being updated.`, 'Wait until the update has finished.')
+  const { hostPaths } = specFacts(Spec)
+  if (hostPaths.length > 0)
+    throw refuse(
+      `${name} writes to the host path ${formatList(hostPaths)}, which cannot be moved.`,
+      'Put that data in a volume, or make the mount read-only.',
+    )
+  const database = state.services.get(ID)?.database
+  if (database?.mount === null)
+    throw refuse(
+      `No named volume holds ${database.folder}, so stopping ${name} would delete its database.`,
+      'Back up the database, and restore it into a new volume on the other node.',
+    )
+}
+
+async function locateService(
+  { ID, Spec }: RawService,
+  { nodes }: ClusterState,
+  { engine, tools, signal }: Context,
+): Promise<SwarmNode> {
+  const tasks = replicasOf(Spec) === 0 ? [] : await readMountedTasks(engine, { service: [ID] }, signal)
+  let ids = locateData(tasks)?.nodes
+  if (ids === undefined) {
+    const { constraints, localVolumes } = specFacts(Spec)
+    const allowed = [...nodes.values()]
+      .filter((node) => meetsConstraints(node, constraints))
+      .map(({ id }) => id)
+    const found = await tools.findVolumes(localVolumes, allowed, signal)
+    // A node that does not respond may have the data.
+    ids = allowed.filter((id) => found.get(id)?.some(({ name }) => localVolumes.includes(name)) ?? true)
+  }
+  if (ids.length > 1)
+    throw refuse(
+      `${Spec.Name} may have data on ${nodeNames(ids, nodes)}, and volumes cannot be merged.`,
+      'Add a constraint for the node that has the current data, then move the service.',
+    )
+  const node = nodes.get(ids[0] ?? '')
+  if (node !== undefined) return node
+  throw refuse(
+    `The data of ${Spec.Name} was not found on any node that it may run on.`,
+    'Check the service’s constraints, or restore a backup.',
+  )
+}
+
+function describeService(
+  { ID: id, Spec: spec }: RawService,
+  { source, target }: MovePlan['nodes'],
+  { nodes }: ClusterState,
+  tools: MoveTools,
+): MovedService {
+  const { Name: name } = spec
+  const before = ownConstraints(spec, tools.replicaJournal.pins?.get(id) ?? null)
+  const kept = before.filter(
+    (each) =>
+      isImageConstraint(each) || each.startsWith('node.platform.') || meetsConstraints(target, [each]),
+  )
+  const required = withConstraints(
+    spec,
+    kept.filter((each) => !isImageConstraint(each)),
+  )
+  const [obstacle] = findUnschedulable([{ name, spec: required }], [target])
+  if (obstacle !== undefined)
+    throw nodeError(obstacle.message.replace('No node can', `${target.hostname} cannot`))
+  if (before.some(isImageConstraint) && source.architecture !== target.architecture)
+    throw nodeError(
+      `The image of ${name} was built for ${source.architecture}, but ${target.hostname} is ${target.architecture}.`,
+    )
+  const constraints = { source: before, target: [...new Set([...kept, constraintFor(target, nodes)])] }
+  return { id, name, replicas: replicasOf(spec) ?? 0, constraints }
+}
+
+function describeNode({ id, hostname }: SwarmNode, { nodes }: ClusterState): MoveRecord['nodes'][Side] {
+  const isUnique = [...nodes.values()].every((other) => other.id === id || other.hostname !== hostname)
+  return { id, hostname, reference: isUnique ? hostname : id }
+}
+
+/** Inspects the volume, because a spec does not show whether an external volume is a network share. */
+async function needsCopy(
+  name: string,
+  engines: Readonly<Record<Side, Engine>>,
+  { source, target }: MovePlan['nodes'],
+  signal: AbortSignal,
+): Promise<boolean> {
+  const volume = await inspectVolume(engines.source, name, signal)
+  if (volume === null)
+    throw refuse(
+      `${source.hostname} has no volume ${name}.`,
+      'Start the service once, or unmount the volume.',
+    )
+  const { Driver: driver, Options: options } = volume
+  if (driver === 'local' && Object.keys(options).length === 0) return true
+  const kind = volumeKind(driver, options)
+  if (kind === 'tmpfs') return false
+  if (kind !== 'nfs' && kind !== 'cifs')
+    throw refuse(
+      `${name} uses a host folder, a device or a plugin, so it cannot be moved.`,
+      'Migrate it to a plain local volume first.',
+    )
+  const other = await inspectVolume(engines.target, name, signal)
+  if (
+    other !== null &&
+    compareLocations({ driver, options }, { driver: other.Driver, options: other.Options }) === 'same'
+  )
+    return false
+  throw refuse(
+    `The share ${name} is not set up on ${target.hostname}.`,
+    'Create the volume there with the same options.',
+  )
+}
+
+/** Keeps the name if the target has no such volume. Otherwise, returns `data-2`, `data-3` and so on. */
+async function findFreeName(
+  engine: Engine,
+  volume: string,
+  isReserved: (name: string) => boolean,
+  signal: AbortSignal,
+): Promise<string> {
+  for (let number = 1; ; number += 1) {
+    const name = number === 1 ? volume : `${volume}-${number}`
+    if ((number === 1 || !isReserved(name)) && (await inspectVolume(engine, name, signal)) === null)
+      return name
+  }
+}
+
+async function assertNoOtherUsers(
+  engine: Engine,
+  { id, volumes }: MoveRecord,
+  signal: AbortSignal,
+): Promise<void> {
+  for (const { source: volume } of volumes) {
+    const other = (await listVolumeContainers(engine, volume, signal)).find(
+      ({ name, running, task, copy }) => running && (copy || !task) && name !== helperName(id, volume),
+    )
+    if (other !== undefined)
+      throw new AppError('volume.inUse', `The container ${other.name} also uses ${volume}.`, {
+        hint: 'Stop that container, or wait until it has finished.',
+      })
+  }
+}

@@ -1,0 +1,108 @@
+import type { Consequence } from '../../../../shared/model/operation.ts'
+import { formatPreciseBytes } from '../../../../shared/text/units.ts'
+import { consequence, formatList } from '../../../core/actions/consequence.ts'
+import type { ActionContext, PreviewBody } from '../../../core/actions/defineAction.ts'
+import { mountsOf } from '../../services/index.ts'
+import { withStackFiles } from '../migrationPreview.ts'
+import { planMove, type MoveAction, type MovePlan } from './movePlan.ts'
+import { placeSpec, type MoveTools } from './moveRecord.ts'
+
+export async function previewMove(
+  action: MoveAction,
+  context: ActionContext<MoveTools>,
+): Promise<PreviewBody> {
+  const plan = await planMove(action, context)
+  const { record, requested, services } = plan
+  const body = {
+    title: `Move ${requested.Spec.Name} to ${plan.nodes.target.hostname}?`,
+    intro:
+      'Swarmdeck copies the data while the service runs, then stops the service to copy the last changes.',
+    consequences: [...describeServices(plan), ...describeData(plan, context.tools)],
+    confirm: 'Move',
+    destructive: false,
+    typedName: null,
+    note: 'To undo, move the service back.',
+  }
+  const changes = services.map(({ raw, moved }) => ({
+    id: moved.id,
+    specs: [
+      placeSpec(raw.Spec, moved, record, 'source'),
+      placeSpec(raw.Spec, moved, record, 'target'),
+    ] as const,
+  }))
+  return withStackFiles(body, context, action.stackFile, changes, (stack) => [
+    `The file of stack ${stack} does not include the move.`,
+    'Update the file before the next deploy, or the service may return to its old data.',
+  ])
+}
+
+function describeServices({ services, requested, nodes: { target } }: MovePlan): Consequence[] {
+  return services.flatMap(({ raw, moved: { name, replicas, constraints } }) => {
+    const removed = constraints.source.filter((each) => !constraints.target.includes(each))
+    const paths = mountsOf(raw.Spec).flatMap(({ Type, Source }) => (Type === 'bind' ? Source : []))
+    return [
+      ...(raw === requested ? [] : [consequence('warn', `${name} also moves, because it shares a volume.`)]),
+      consequence(
+        replicas === 0 ? 'ok' : 'busy',
+        replicas === 0
+          ? `${name} stays stopped.`
+          : `${name} stops briefly, then starts on ${target.hostname}.`,
+        `It gets the constraint ${constraints.target.at(-1)}${removed.length === 0 ? '' : ` instead of ${removed.join(', ')}`}.`,
+      ),
+      ...(paths.length === 0
+        ? []
+        : [
+            consequence(
+              'warn',
+              `${name} needs ${formatList(paths)} on ${target.hostname}.`,
+              'Host paths are not copied.',
+            ),
+          ]),
+    ]
+  })
+}
+
+function describeData(
+  { record: { volumes }, nodes: { source, target } }: MovePlan,
+  tools: MoveTools,
+): Consequence[] {
+  const { diskTotal = null, diskUsed = null } =
+    tools.nodeMetrics().find(({ nodeId }) => nodeId === target.id) ?? {}
+  return [
+    consequence(
+      'ok',
+      `The data in ${formatList(volumes.map((each) => each.source))} is copied and verified by checksum.`,
+      'Owners, modes and links are kept. ACLs, extended attributes and anonymous volumes are not copied.',
+    ),
+    ...volumes
+      .filter((each) => each.source !== each.target)
+      .map((each) =>
+        consequence(
+          'warn',
+          `${target.hostname} already has a volume ${each.source}, so the copy is named ${each.target}.`,
+          'The existing volume is not changed.',
+        ),
+      ),
+    ...(source.architecture === target.architecture
+      ? []
+      : [
+          consequence(
+            'warn',
+            `${target.hostname} has a different CPU architecture.`,
+            'Check that the data files are portable.',
+          ),
+        ]),
+    consequence(
+      'ok',
+      'Free space is checked before the copy starts.',
+      diskTotal === null || diskUsed === null
+        ? ''
+        : `${target.hostname} has ${formatPreciseBytes(Math.max(0, diskTotal - diskUsed))} free.`,
+    ),
+    consequence(
+      'ok',
+      `The old data stays on ${source.hostname} until you remove it.`,
+      'Backup rules and the backup history follow the move.',
+    ),
+  ]
+}

@@ -1,0 +1,110 @@
+// The journal entry of a move. It contains no service specs, because they can hold secrets.
+import { z } from 'zod'
+import { readAppRecord, toAppRecordLabel } from '../../../../shared/apps/appRecord.ts'
+import type { ActionTools } from '../../../core/actions/tools.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import { labelMap } from '../../../core/docker/fieldSchemas.ts'
+import type { RawSpec } from '../../../core/state/read/rawService.ts'
+import { mountsOf, withMounts } from '../mountVolume.ts'
+import { withConstraints } from '../nodePin.ts'
+
+export type Side = 'source' | 'target'
+const bySide = <T extends z.ZodType>(value: T) => z.object({ source: value, target: value })
+
+export const moveRecord = z.object({
+  kind: z.literal('service.move'),
+  /** Identifies the helper containers and new volumes of this move. */
+  id: z.string(),
+  /**
+   * `copying`: the specs point to the source. `switching`: the services are stopped, and their specs may point to
+   * either node. `committed`: the target may have newer data. `settled`: only the cleanup remains.
+   */
+  phase: z.enum(['copying', 'switching', 'committed', 'settled']),
+  /** True if a service may have written to the new volumes. */
+  keepsCopies: z.boolean(),
+  stackFile: z.boolean(),
+  /** `reference` is the value that backups use for the node. */
+  nodes: bySide(z.object({ id: z.string(), hostname: z.string(), reference: z.string() })),
+  volumes: z.array(bySide(z.string())),
+  services: z.array(
+    z.object({
+      id: z.string(),
+      name: z.string(),
+      replicas: z.number(),
+      constraints: bySide(z.array(z.string())),
+    }),
+  ),
+})
+export type MoveRecord = z.infer<typeof moveRecord>
+export type MovedService = MoveRecord['services'][number]
+
+/** A volume's name and node, before and after a move. */
+export type VolumeRelocation = { readonly services: string[] } & Readonly<
+  Record<Side, { volume: string; hostname: string; reference: string }>
+>
+
+export interface MoveTools extends ActionTools {
+  readonly moves: {
+    /** This cluster's unfinished moves. */
+    list(): readonly MoveRecord[]
+    /** Null deletes the entry. */
+    save(operationId: string, record: MoveRecord | null): void
+    /** Leaves the entry, if it still exists, to the recovery in the background. */
+    release(operationId: string, stoppedServiceIds: readonly string[]): void
+    moveBackupHistory(relocation: VolumeRelocation): void
+  }
+}
+
+/** A move in progress. */
+export class Move {
+  record: MoveRecord
+  operationId = ''
+  isJournaled = false
+  /** The services that this process has stopped. */
+  readonly stopped = new Set<MovedService>()
+  readonly warnings = new Set<string>()
+  /** The node that the services were left on. Null until that is certain. */
+  result: Side | null = null
+  readonly tools: MoveTools
+
+  constructor(record: MoveRecord, tools: MoveTools) {
+    this.record = record
+    this.tools = tools
+  }
+
+  save(change: Partial<Pick<MoveRecord, 'phase' | 'keepsCopies'>>): void {
+    const record = { ...this.record, ...change }
+    this.tools.moves.save(this.operationId, record)
+    this.record = record
+    this.isJournaled = true
+  }
+
+  async connect(side: Side, signal: AbortSignal): Promise<Engine> {
+    return (await this.tools.nodeHost(this.record.nodes[side].id, signal)).engine(signal)
+  }
+}
+
+/** The label of a new volume. Its value is the ID of the move. */
+export const MOVE_LABEL = 'swarmdeck.move'
+export const MOVE_HELPER_PREFIX = 'swarmdeck-move-'
+export const helperName = (moveId: string, volume: string): string =>
+  `${MOVE_HELPER_PREFIX}${moveId}-${volume}`
+
+/** Points a spec to the node and volumes of one side. */
+export function placeSpec(
+  spec: RawSpec,
+  service: MovedService,
+  { volumes, nodes }: MoveRecord,
+  side: Side,
+): RawSpec {
+  const names = new Map(volumes.map((each) => [side === 'target' ? each.source : each.target, each[side]]))
+  const mounts = mountsOf(spec).map((mount) => {
+    const Source = mount.Type === 'volume' ? names.get(mount.Source ?? '') : undefined
+    return Source === undefined ? mount : { ...mount, Source }
+  })
+  const placed = withConstraints(withMounts(spec, mounts), service.constraints[side])
+  const labels = labelMap.parse(spec['Labels'])
+  const app = readAppRecord(labels)
+  if (app === null || app.pinnedTo === '') return placed
+  return { ...placed, Labels: { ...labels, ...toAppRecordLabel({ ...app, pinnedTo: nodes[side].hostname }) } }
+}

@@ -1,0 +1,126 @@
+// Prepares both nodes while the services still run: images, new volumes, helper containers and the free space check.
+import { text } from 'node:stream/consumers'
+import { AppError } from '../../../../shared/errors.ts'
+import { formatPreciseBytes } from '../../../../shared/text/units.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import { requestJson, requestStream } from '../../../core/docker/readRequests.ts'
+import { pullImage } from '../../../core/images/pullImage.ts'
+import { imageOf } from '../../../core/state/read/rawService.ts'
+import { changeNode } from '../../nodes/index.ts'
+import { volumeExistsError } from '../checkVolumeName.ts'
+import { createVolume, inspectVolume } from '../volumeApi.ts'
+import { tooLargeError } from './fileList.ts'
+import { isImageConstraint, type MovePlan } from './movePlan.ts'
+import { helperName, MOVE_LABEL, type Move, type Side } from './moveRecord.ts'
+import { openVolumeShell, runScript } from './volumeShell.ts'
+import { VolumeSync } from './volumeSync.ts'
+
+const FALLBACK_IMAGE = 'busybox:stable'
+/** Leaves room for the data that is written during the copy. */
+const SPACE_FACTOR = 1.05
+const MAX_VOLUME_BYTES = 2 * 2 ** 40
+
+/** Puts the services' images on the target, so that no pull adds to the downtime. */
+export async function provideImages(
+  move: Move,
+  { services, nodes }: MovePlan,
+  manager: Engine,
+  signal: AbortSignal,
+): Promise<void> {
+  const target = await move.connect('target', signal)
+  for (const { raw, moved } of services) {
+    const image = imageOf(raw.Spec)
+    const about = `image ${image}`
+    const inspect = () => requestJson(target, { path: `/images/${image}/json`, about }, signal)
+    const isPresent = await inspect().then(
+      () => true,
+      () => false,
+    )
+    const constraint = moved.constraints.target.find(isImageConstraint)
+    if (constraint === undefined) {
+      // Swarm may have registry credentials that Swarmdeck lacks. If not, the start fails and the move is reverted.
+      if (!isPresent)
+        await pullImage(target, image, move.tools.logins, signal).catch(() => signal.throwIfAborted())
+      continue
+    }
+    if (!isPresent) {
+      const archive = await requestStream(
+        await move.connect('source', signal),
+        { path: `/images/${image}/get`, about },
+        signal,
+      )
+      await text(await target.docker.loadImage(archive, { abortSignal: signal }))
+      await inspect()
+    }
+    const [key = '', value = ''] = constraint.slice('node.labels.'.length).split('==')
+    await changeNode(
+      manager,
+      nodes.target.id,
+      ({ Spec }) => ({ ...Spec, Labels: { ...Spec.Labels, [key]: value } }),
+      signal,
+    )
+  }
+}
+
+export interface PreparedCopy {
+  readonly syncs: readonly VolumeSync[]
+  readonly bytes: number
+}
+
+export async function prepareCopy(
+  move: Move,
+  plan: MovePlan,
+  image: string | undefined,
+  signal: AbortSignal,
+): Promise<PreparedCopy> {
+  const { id, nodes, volumes } = move.record
+  const images = image ? [image] : [imageOf(plan.requested.Spec), FALLBACK_IMAGE]
+  const syncs: VolumeSync[] = []
+  let bytes = 0
+  for (const names of volumes) {
+    const original = await inspectVolume(await move.connect('source', signal), names.source, signal)
+    // Mounting a missing volume would create an empty one.
+    if (original === null)
+      throw new AppError('engine.notFound', `The volume ${names.source} has been removed.`)
+    const spec = {
+      name: names.target,
+      driver: 'local',
+      options: {},
+      labels: { ...original.Labels, [MOVE_LABEL]: id },
+    }
+    if (!(await createVolume(await move.connect('target', signal), spec, signal)))
+      throw volumeExistsError(names.target, [nodes.target.hostname])
+    const open = (side: Side) =>
+      openVolumeShell(
+        (each) => move.connect(side, each),
+        {
+          name: helperName(id, names[side]),
+          volume: names[side],
+          hostname: nodes[side].hostname,
+          readOnly: side === 'source',
+          images,
+          logins: move.tools.logins,
+        },
+        signal,
+      )
+    const [source, target] = [await open('source'), await open('target')]
+    const [used, free] = await Promise.all([
+      runScript(source, { name: 'used', text: 'du -sk .', isLive: true }, signal),
+      runScript(target, { name: 'free', text: `stat -f -c '%a %S' .` }, signal),
+    ])
+    const [freeBlocks = 0, blockBytes = 0] = free.split(' ').map(Number)
+    const usedBytes = Number.parseInt(used, 10) * 1024
+    if (Number.isNaN(usedBytes))
+      throw new AppError('host.commandFailed', `The size of ${source.label} could not be read.`)
+    if (usedBytes > MAX_VOLUME_BYTES) throw tooLargeError()
+    bytes += usedBytes
+    if (bytes * SPACE_FACTOR > freeBlocks * blockBytes)
+      throw new AppError(
+        'engine.conflict',
+        `${nodes.target.hostname} has only ${formatPreciseBytes(freeBlocks * blockBytes)} free, but the move needs ${formatPreciseBytes(bytes * SPACE_FACTOR)}.`,
+        { hint: 'Free up space on that node, or choose another node.' },
+      )
+    syncs.push(new VolumeSync(source, target))
+  }
+  return { syncs, bytes }
+}

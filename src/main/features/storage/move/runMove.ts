@@ -1,0 +1,238 @@
+// The steps of `service.move`. The old volumes are only ever mounted read-only.
+import { AppError } from '../../../../shared/errors.ts'
+import { formatPreciseBytes } from '../../../../shared/text/units.ts'
+import { errorMessage } from '../../../../shared/util/errorMessage.ts'
+import { stableStringify } from '../../../../shared/util/json.ts'
+import type { AcceptedAction, StepTools } from '../../../core/actions/acceptedAction.ts'
+import { formatList } from '../../../core/actions/consequence.ts'
+import type { ActionContext } from '../../../core/actions/defineAction.ts'
+import { runSteps, watch, type Step } from '../../../core/actions/steps.ts'
+import { PULL_ALLOWANCE_MS } from '../../../core/actions/timeouts.ts'
+import { watchServiceUpdate } from '../../../core/actions/watchServiceUpdate.ts'
+import { withProgress } from '../../../core/actions/withProgress.ts'
+import { pinService } from '../nodePin.ts'
+import { suspendRecovery } from '../stopServices.ts'
+import { finishMove, startService } from './finishMove.ts'
+import { assertNotMoving, planMove, type MoveAction, type MovePlan } from './movePlan.ts'
+import { Move, type MoveTools } from './moveRecord.ts'
+import { prepareCopy, provideImages, type PreparedCopy } from './prepareMove.ts'
+import { isInUse, request, stopServices, switchService, type Progress } from './switchServices.ts'
+
+const MAX_LIVE_PASSES = 5
+/** After a pass this small, another pass would not shorten the downtime. */
+const SMALL_PASS_BYTES = 8 * 2 ** 20
+const REPORT_INTERVAL_MS = 1000
+
+export async function runMove(
+  action: MoveAction,
+  context: ActionContext<MoveTools>,
+): Promise<AcceptedAction> {
+  const plan = await planMove(action, context)
+  const move = new Move(plan.record, context.tools)
+  const { ID: id, Spec } = plan.requested
+  const { source, target } = plan.record.nodes
+  const names = formatList(plan.record.services.map(({ name }) => name))
+  let copy: PreparedCopy = { syncs: [], bytes: 0 }
+  const steps: Step[] = [
+    step(`Prepare ${target.hostname}`, async function* (tools, signal) {
+      copy = yield* prepare(move, plan, action, tools, signal)
+      return `There is enough space for ${formatPreciseBytes(copy.bytes)}`
+    }),
+    step('Copy the data', (_, signal) => copyWhileRunning(copy, signal)),
+    step(`Stop ${names}`, async function* (tools, signal) {
+      const current = { ...context, engine: await tools.engine(signal), signal }
+      const { record } = await planMove({ ...action, service: id, node: target.id }, current, move.record)
+      if (stableStringify(record) !== stableStringify(move.record)) throw changedError(names)
+      yield* stopServices(move, 'source', tools, signal)
+      return 'Stopped'
+    }),
+    step('Copy the last changes', async function* (_, signal) {
+      const bytes = yield* copyPass(copy, 'Copying and verifying the changes', false, signal)
+      if (await isInUse(move, 'source', signal)) throw changedError(names)
+      return `Copied ${formatPreciseBytes(bytes)}; all checksums match`
+    }),
+    step(`Start on ${target.hostname}`, (tools, signal) => startOnTarget(move, copy, tools, signal)),
+    {
+      title: 'Finish',
+      always: true,
+      async *run(tools, signal) {
+        if (!move.isJournaled) {
+          move.result = 'source'
+          return { state: 'skipped', detail: 'Not needed' }
+        }
+        try {
+          yield* finishMove(move, tools, signal)
+        } finally {
+          move.tools.moves.release(
+            move.operationId,
+            [...move.stopped].map((service) => service.id),
+          )
+        }
+        return { state: 'done', detail: '' }
+      },
+    },
+  ]
+  const describeState = (): string => {
+    const results = {
+      source: `Nothing was moved; the data of ${names} is still on ${source.hostname}`,
+      target: `Moved ${names} to ${target.hostname}. The old data stays on ${source.hostname} until you remove it`,
+      unknown: `The move did not finish; check the state of ${names}`,
+    }
+    return [results[move.result ?? 'unknown'], ...move.warnings]
+      .map((each) => each.replace(/\.$/, ''))
+      .join('. ')
+  }
+  const done = () =>
+    ({ state: move.result === 'target' ? 'converged' : 'superseded', detail: describeState() }) as const
+  return {
+    target: { kind: 'service', id, name: Spec.Name },
+    follow: {
+      kind: 'steps',
+      run: (tools, signal) => runSteps(steps, { done, describeState }, tools, signal),
+    },
+    warnings: [],
+    undo: null,
+    action: { ...action, service: Spec.Name, node: target.reference },
+    onStart: (operationId) => void (move.operationId = operationId),
+  }
+}
+
+const changedError = (names: string): AppError =>
+  new AppError('engine.conflict', `The replicas, volumes or placement of ${names} changed during the copy.`, {
+    hint: 'Move the service again.',
+  })
+
+const step = (title: string, work: (tools: StepTools, signal: AbortSignal) => Progress<string>): Step => ({
+  title,
+  async *run(tools, signal) {
+    try {
+      return { state: 'done', detail: yield* work(tools, signal) }
+    } catch (error) {
+      if (signal.aborted) return { state: 'stopped' }
+      throw error
+    }
+  },
+})
+
+async function* prepare(
+  move: Move,
+  plan: MovePlan,
+  { image }: MoveAction,
+  tools: StepTools,
+  signal: AbortSignal,
+): Progress<PreparedCopy> {
+  assertNotMoving(move.record, move.tools)
+  move.save({ phase: 'copying' })
+  // Without a pin, Swarm could start a service on the target's incomplete copy.
+  const { pins: journal } = move.tools.replicaJournal
+  for (const { id } of move.record.services)
+    if (journal)
+      yield* request(tools, signal, (engine, each) =>
+        pinService(engine, id, [plan.nodes.source.id], { nodes: tools.state().nodes, journal }, each),
+      )
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(PULL_ALLOWANCE_MS)])
+  yield { detail: 'Getting the images' }
+  await provideImages(move, plan, await tools.engine(deadline), deadline)
+  yield { detail: 'Checking the free space' }
+  return await prepareCopy(move, plan, image, deadline)
+}
+
+/** Repeats the copy as long as the remaining changes shrink. */
+async function* copyWhileRunning(copy: PreparedCopy, signal: AbortSignal): Progress<string> {
+  let previous = Infinity
+  for (let pass = 1; pass <= MAX_LIVE_PASSES; pass += 1) {
+    const subject = pass === 1 ? formatPreciseBytes(copy.bytes) : 'new changes'
+    const bytes = yield* copyPass(copy, `Copying and verifying ${subject}`, true, signal)
+    if (bytes < SMALL_PASS_BYTES || bytes >= previous) break
+    previous = bytes
+  }
+  return `Copied ${formatPreciseBytes(copy.bytes)}`
+}
+
+/** @returns the number of bytes sent */
+const copyPass = (
+  { syncs }: PreparedCopy,
+  label: string,
+  isLive: boolean,
+  signal: AbortSignal,
+): Progress<number> =>
+  withProgress(async (report) => {
+    let bytes = 0
+    const onBytes = (count: number): void => void (bytes += count)
+    report(label)
+    const timer = setInterval(() => report(`${label}: ${formatPreciseBytes(bytes)} sent`), REPORT_INTERVAL_MS)
+    try {
+      for (const sync of syncs) await sync.runPass({ isLive, signal, onBytes })
+      return bytes
+    } finally {
+      clearInterval(timer)
+    }
+  })
+
+/** The replica journal must not restart the services after a crash, because their specs may point to different nodes. */
+function beginSwitch(move: Move): void {
+  move.save({ phase: 'switching', keepsCopies: false })
+  suspendRecovery([...move.stopped], move.tools.replicaJournal)
+}
+
+async function* startOnTarget(
+  move: Move,
+  copy: PreparedCopy,
+  tools: StepTools,
+  signal: AbortSignal,
+): Progress<string> {
+  const { services, nodes } = move.record
+  const started = [...move.stopped]
+  beginSwitch(move)
+  for (const service of services) yield* switchService(move, service, 'target', tools, signal)
+  move.save({ phase: 'committed', keepsCopies: true })
+  for (const service of started) yield* startService(move, service, tools, signal)
+  for (const { id, name } of started) {
+    let reason: string
+    try {
+      const result = yield* watch(tools, signal, watchServiceUpdate(id, false))
+      if (result?.state === 'converged') continue
+      if (result?.state === 'superseded') {
+        move.warnings.add(`The start of ${name} was not checked, because someone else changed the service`)
+        continue
+      }
+      reason = result?.detail ?? ''
+    } catch (error) {
+      reason = errorMessage(error)
+    }
+    signal.throwIfAborted()
+    const canRevert = yield* isCopyUnchanged(move, copy, tools, signal)
+    if (canRevert) beginSwitch(move)
+    throw new AppError(
+      'operation.failed',
+      `${name} did not start on ${nodes.target.hostname}: ${reason.replace(/\.$/, '')}.`,
+      {
+        hint: canRevert
+          ? 'Fix the cause, then move the service again.'
+          : `The move was not reverted, because ${nodes.target.hostname} may have newer data. Fix the service there, or move it back to ${nodes.source.hostname} with that data.`,
+      },
+    )
+  }
+  return started.length === 0 ? 'The service stays stopped' : 'Running'
+}
+
+/** Stops the services to compare the volumes. Returns false if the result is unknown. */
+async function* isCopyUnchanged(
+  move: Move,
+  { syncs }: PreparedCopy,
+  tools: StepTools,
+  signal: AbortSignal,
+): Progress<boolean> {
+  try {
+    yield* stopServices(move, 'target', tools, signal)
+    yield { detail: 'Checking for new data' }
+    for (const sync of syncs) if (await sync.hasTargetChanged(signal)) return false
+    return !(await isInUse(move, 'target', signal))
+  } catch (error) {
+    yield {
+      detail: 'Checking for new data',
+      log: [`The volumes could not be compared: ${errorMessage(error)}`],
+    }
+    return false
+  }
+}

@@ -1,0 +1,90 @@
+// Stops the services of a move, and points them to one of its two nodes.
+import { AppError } from '../../../../shared/errors.ts'
+import type { StepTools } from '../../../core/actions/acceptedAction.ts'
+import { retryRequest, type StepProgress } from '../../../core/actions/steps.ts'
+import { stallError, TASK_STOP_TIMEOUT_MS } from '../../../core/actions/timeouts.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import { waitUntil } from '../../../core/jobs/waitUntil.ts'
+import { replicasOf, type RawService, type RawSpec } from '../../../core/state/read/rawService.ts'
+import { changeService, specFacts } from '../../services/index.ts'
+import { addPin } from '../nodePin.ts'
+import { requestStop } from '../stopServices.ts'
+import { listVolumeContainers } from '../volumeApi.ts'
+import { isImageConstraint } from './movePlan.ts'
+import { placeSpec, type Move, type MovedService, type Side } from './moveRecord.ts'
+
+/** Short, because the wait adds to the downtime. */
+const POLL_INTERVAL_MS = 50
+
+export type Progress<Result = void> = AsyncGenerator<StepProgress, Result>
+
+/** Like `retryRequest`, but throws if the operation is stopped. */
+export async function* request<T>(
+  tools: StepTools,
+  signal: AbortSignal,
+  send: (engine: Engine, signal: AbortSignal) => Promise<T>,
+): Progress<T> {
+  const result = yield* retryRequest(tools, signal, send)
+  if (result === null) throw new AppError('cancelled', 'The move was canceled before the cluster responded.')
+  return result.value
+}
+
+/** Returns once the containers have exited, because they can still write during their stop grace period. */
+export async function* stopServices(move: Move, side: Side, tools: StepTools, signal: AbortSignal): Progress {
+  for (const service of move.record.services.filter(({ replicas }) => replicas > 0)) {
+    move.stopped.add(service)
+    yield* requestStop(service, move.tools.replicaJournal, tools, signal)
+    signal.throwIfAborted()
+  }
+  yield { detail: 'Waiting for the containers to exit' }
+  await waitUntil({
+    read: () => isInUse(move, side, signal),
+    isDone: (inUse) => !inUse,
+    intervalMs: POLL_INTERVAL_MS,
+    timeoutMs: TASK_STOP_TIMEOUT_MS,
+    timeoutError: () =>
+      stallError(
+        TASK_STOP_TIMEOUT_MS,
+        `a container on ${move.record.nodes[side].hostname} still uses the data`,
+      ),
+    signal,
+  })
+}
+
+/** Whether a task's container uses one of the volumes. */
+export async function isInUse(move: Move, side: Side, signal: AbortSignal): Promise<boolean> {
+  const engine = await move.connect(side, signal)
+  const users = await Promise.all(
+    move.record.volumes.map((names) => listVolumeContainers(engine, names[side], signal)),
+  )
+  return users.flat().some(({ running, task, copy }) => running && task && !copy)
+}
+
+export const isOnTarget = (spec: RawSpec, { constraints }: MovedService): boolean =>
+  constraints.target.every((each) => isImageConstraint(each) || specFacts(spec).constraints.includes(each))
+
+/**
+ * Changes the spec of a stopped service. Starting it is a second update, so that Swarm's rollback to the previous
+ * spec cannot return the service to its old data.
+ */
+export async function* switchService(
+  move: Move,
+  service: MovedService,
+  side: Side,
+  tools: StepTools,
+  signal: AbortSignal,
+): Progress {
+  const { record } = move
+  const { pins } = move.tools.replicaJournal
+  const { id, name } = service
+  const nodes = [record.nodes[side].id]
+  const apply = (raw: RawService): RawSpec => {
+    if (replicasOf(raw.Spec) !== 0)
+      throw new AppError('engine.conflict', `Someone else started ${name} during the move.`)
+    const Spec = placeSpec(raw.Spec, service, record, side)
+    return pins && side === 'source' ? addPin({ ...raw, Spec }, nodes, tools.state().nodes, pins) : Spec
+  }
+  yield* request(tools, signal, (engine, each) => changeService(engine, id, { apply }, each))
+  // The permanent constraint has replaced the temporary one.
+  if (side === 'target') pins?.add({ id, name, nodes, constraints: [] })
+}

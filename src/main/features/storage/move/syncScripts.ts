@@ -1,0 +1,145 @@
+// The shell scripts that copy a volume between nodes. They run in the volume's folder, with BusyBox or GNU tools.
+import type { FileEntry } from './fileList.ts'
+
+export const BLOCK_BYTES = 2 ** 20
+const LARGE_FILE_BYTES = 4 * BLOCK_BYTES
+const MAX_ARGUMENT_BYTES = 100_000
+const HASH_WORKERS = 4
+const DD = `dd bs=${BLOCK_BYTES} iflag=fullblock status=none`
+
+/** Ascending block numbers by file. */
+export type BlockSelection = ReadonlyMap<FileEntry, readonly number[]>
+
+/** Large files are compared and copied in blocks. All other files are copied whole, with tar. */
+export const isLarge = ({ size, linkTo }: FileEntry): boolean => size >= LARGE_FILE_BYTES && linkTo === null
+export const hasContent = ({ kind, linkTo }: FileEntry): boolean =>
+  kind === 'symlink' || (kind === 'file' && linkTo === null)
+export const listBlocks = (file: FileEntry): number[] =>
+  Array.from({ length: isLarge(file) ? Math.ceil(file.size / BLOCK_BYTES) : 1 }, (_, block) => block)
+
+/** Plain single quotes pass every byte through unchanged. */
+const quote = (path: string): string => `'${path.replaceAll("'", `'\\''`)}'`
+
+/** Repeats the command as often as the limit on the size of arguments requires. */
+function toCommands(command: string, files: readonly FileEntry[]): string[] {
+  const commands: string[] = []
+  let paths = ''
+  for (const [index, { path }] of files.entries()) {
+    paths += ` ${quote(path)}`
+    if (paths.length < MAX_ARGUMENT_BYTES && index < files.length - 1) continue
+    commands.push(command + paths)
+    paths = ''
+  }
+  return commands
+}
+
+const toGroupedCommands = (files: readonly FileEntry[], commandOf: (file: FileEntry) => string): string[] =>
+  [...Map.groupBy(files, commandOf)].flatMap(([command, group]) => toCommands(command, group))
+
+/** Prints `ready` if the image has the required programs. */
+export const PROBE_SCRIPT = `set -e
+for each in find stat tar md5sum readlink truncate mkdir rm ln chown chmod touch sync du; do command -v $each; done
+${DD} if=/dev/null
+tar -cf /dev/null --numeric-owner --no-recursion .
+echo ready`
+
+export const FLUSH_SCRIPT = 'sync -f . 2>/dev/null || sync'
+
+export const prepareScript = (obsolete: readonly FileEntry[], changed: readonly FileEntry[]): string =>
+  [
+    ...toCommands('rm -rf', obsolete),
+    ...toCommands(
+      'mkdir -p',
+      changed.filter(({ kind }) => kind === 'folder'),
+    ),
+  ].join('\n')
+
+/** Each script writes one archive. BusyBox tar gives up if a file shrinks, so recently changed files go last. */
+export const packScripts = (files: readonly FileEntry[]): string[] =>
+  toCommands(
+    'tar -cf - --numeric-owner --no-recursion $literal',
+    files.toSorted((a, b) => a.ctime - b.ctime),
+  ).map(
+    // GNU tar interprets backslashes in file names by default.
+    (command) =>
+      `case $(tar --version 2>&1) in *GNU*) literal=--no-unquote ;; *) literal= ;; esac\n${command}`,
+  )
+export const UNPACK_SCRIPT = `tar -xf - --numeric-owner && ${DD} of=/dev/null`
+
+function toRanges(blocks: readonly number[]): Array<{ start: number; count: number }> {
+  const ranges: Array<{ start: number; count: number }> = []
+  for (const block of blocks) {
+    const last = ranges.at(-1)
+    if (last !== undefined && last.start + last.count === block) last.count += 1
+    else ranges.push({ start: block, count: 1 })
+  }
+  return ranges
+}
+
+/** The last block of a file is padded with zeros. */
+export const readBlocksScript = (selection: BlockSelection): string =>
+  [...selection]
+    .flatMap(([{ path }, blocks]) =>
+      toRanges(blocks).map(
+        ({ start, count }) => `${DD} conv=sync if=${quote(path)} skip=${start} count=${count}`,
+      ),
+    )
+    .join('\n')
+
+export const writeBlocksScript = (selection: BlockSelection): string =>
+  [...selection]
+    .flatMap(([{ path, size }, blocks]) => [
+      ...toRanges(blocks).map(
+        ({ start, count }) => `${DD} conv=notrunc of=${quote(path)} seek=${start} count=${count}`,
+      ),
+      `truncate -s ${size} ${quote(path)}`,
+    ])
+    .join('\n')
+
+/** Creates hard links, and sets owners, modes and times. The mode follows the owner, because chown clears setuid. */
+export const attributesScript = (files: readonly FileEntry[]): string =>
+  [
+    ...files.flatMap(({ path, linkTo }) => (linkTo === null ? [] : `ln ${quote(linkTo)} ${quote(path)}`)),
+    ...toGroupedCommands(files, ({ owner }) => `chown -h ${owner}`),
+    ...toGroupedCommands(
+      files.filter(({ kind }) => kind !== 'symlink'),
+      // GNU chmod clears a folder's setgid bit only if the mode has five digits.
+      ({ mode }) => `chmod ${(mode & 0o7777).toString(8).padStart(5, '0')}`,
+    ),
+    ...toGroupedCommands(
+      files.filter((file) => file.kind === 'folder' || isLarge(file)),
+      ({ mtime }) => `touch -c -d @${mtime}`,
+    ),
+  ].join('\n')
+
+/** md5sum's output is ambiguous for names with line breaks or backslashes. */
+const isHashedByName = (file: FileEntry): boolean =>
+  file.kind === 'file' && !isLarge(file) && !/[\n\r\\]/.test(file.path)
+
+export function hashScript(selection: BlockSelection): string {
+  const workers = Array.from({ length: HASH_WORKERS }, (_, worker) =>
+    [...selection].flatMap(([file, blocks], index) => {
+      const own = blocks.filter((block) => (index + block) % HASH_WORKERS === worker)
+      if (own.length === 0 || isHashedByName(file)) return []
+      const path = quote(file.path)
+      const whole = file.kind === 'symlink' ? `readlink ${path} | md5sum` : `md5sum <${path}`
+      const command = isLarge(file) ? `${DD} conv=sync if=${path} skip=$block count=1 | md5sum` : whole
+      return `for block in ${own.join(' ')}; do sum=$(${command}); echo "$sum:${index}:$block"; done`
+    }),
+  )
+  return [
+    ...toCommands('md5sum', [...selection.keys()].filter(isHashedByName)),
+    ...workers.flatMap((lines) => (lines.length === 0 ? [] : `{\n${lines.join('\n')}\n} &`)),
+    'wait',
+  ].join('\n')
+}
+
+/** Null if the block could not be read. A small file has only block 0. */
+export type HashLookup = (file: FileEntry, block: number) => string | null
+
+export function parseHashes(selection: BlockSelection, output: string): HashLookup {
+  const sums = new Map([...output.matchAll(/^([0-9a-f]{32}) {2}(.+)$/gm)].map(([, sum, key]) => [key, sum]))
+  const indexes = new Map([...selection.keys()].map((file, index) => [file, index]))
+  return (file, block) =>
+    sums.get(isHashedByName(file) ? file.path : `-:${indexes.get(file)}:${block}`) ?? null
+}

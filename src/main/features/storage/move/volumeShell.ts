@@ -1,0 +1,144 @@
+// Runs scripts in a helper container that mounts a volume. The node needs nothing but Docker.
+import { AppError } from '../../../../shared/errors.ts'
+import { errorMessage } from '../../../../shared/util/errorMessage.ts'
+import { stallError, STALL_TIMEOUT_MS } from '../../../core/actions/timeouts.ts'
+import { createContainer, removeContainer } from '../../../core/containers/createContainer.ts'
+import { execStream } from '../../../core/docker/containerExec.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import { engineRequest } from '../../../core/docker/engineRequest.ts'
+import { toAppError } from '../../../core/docker/toAppError.ts'
+import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
+import { copyLabel } from '../copyData.ts'
+import { tooLargeError } from './fileList.ts'
+import { PROBE_SCRIPT } from './syncScripts.ts'
+
+export interface Script {
+  /** Shown in the node's process list. */
+  readonly name: string
+  /** One character per byte. */
+  readonly text: string
+  readonly input?: AsyncIterable<Uint8Array>
+  /** If true, errors are expected, because the service still changes its files. A full disk is always an error. */
+  readonly isLive?: boolean
+}
+
+export interface VolumeShell {
+  /** For example, `data on node1`. */
+  readonly label: string
+  exec(
+    command: readonly string[],
+    input: AsyncIterable<Uint8Array>,
+    signal: AbortSignal,
+  ): AsyncGenerator<Buffer, { readonly code: number | null; readonly stderr: string }>
+}
+
+/** The script precedes the data on stdin, because Docker's arguments are limited in size and must be UTF-8. */
+const LOADER =
+  'export LC_ALL=C TZ=UTC; script=$(dd bs="$1" count=1 iflag=fullblock status=none) && eval "$script"'
+const MAX_OUTPUT_BYTES = 400 * 2 ** 20
+const HELPER_LIFETIME_SECONDS = 7 * 24 * 3600
+
+/** Yields the script's output. Errors: `host.commandFailed`, or `timeout` if no data flows. */
+export async function* streamScript(
+  shell: VolumeShell,
+  { name, text, input, isLive = false }: Script,
+  signal: AbortSignal,
+): AsyncGenerator<Buffer> {
+  const stop = new AbortController()
+  const timer = setTimeout(() => stop.abort(), STALL_TIMEOUT_MS).unref()
+  const script = Buffer.from(`set ${isLive ? '+e' : '-e'}\n${text}`, 'latin1')
+  async function* stdin(): AsyncGenerator<Uint8Array> {
+    yield script
+    for await (const chunk of input ?? []) {
+      timer.refresh()
+      yield chunk
+    }
+  }
+  try {
+    const command = ['sh', '-c', LOADER, `swarmdeck-move-${name}`, String(script.length)]
+    const output = shell.exec(command, stdin(), AbortSignal.any([signal, stop.signal]))
+    let next = await output.next()
+    for (; next.done !== true; next = await output.next()) {
+      timer.refresh()
+      yield next.value
+    }
+    const { code, stderr } = next.value
+    const diskFull = /No space left on device|quota exceeded/i.exec(stderr)?.[0]
+    // BusyBox find can exit with 0 although it missed files.
+    const isComplete = code === 0 && (name !== 'list' || stderr === '')
+    if (diskFull === undefined && code !== null && (isComplete || isLive)) return
+    // Only the end of the message is shown, because file names can be confidential.
+    const reason = diskFull ?? /: ([\w /-]+)$/m.exec(stderr)?.[1] ?? `exit code ${code ?? 'unknown'}`
+    throw new AppError('host.commandFailed', `The copy failed in ${shell.label}: ${reason}.`, {
+      hint: 'Check the node’s disk and connection, then move the service again.',
+    })
+  } catch (error) {
+    if (stop.signal.aborted) throw stallError(STALL_TIMEOUT_MS, `the copy of ${shell.label}`)
+    throw toAppError(error, shell.label)
+  } finally {
+    clearTimeout(timer)
+    stop.abort()
+  }
+}
+
+export async function runScript(shell: VolumeShell, script: Script, signal: AbortSignal): Promise<string> {
+  let output = ''
+  for await (const chunk of streamScript(shell, script, signal)) {
+    output += chunk.toString('latin1')
+    if (output.length > MAX_OUTPUT_BYTES) throw tooLargeError()
+  }
+  return output
+}
+
+interface HelperOptions {
+  readonly name: string
+  readonly volume: string
+  readonly hostname: string
+  readonly readOnly: boolean
+  /** The first image that has the required programs is used. */
+  readonly images: readonly string[]
+  readonly logins: RegistryAuthProvider
+}
+
+/** The caller removes the container by its name. */
+export async function openVolumeShell(
+  connect: (signal: AbortSignal) => Promise<Engine>,
+  { name, volume, hostname, readOnly, images, logins }: HelperOptions,
+  signal: AbortSignal,
+): Promise<VolumeShell> {
+  const about = `${volume} on ${hostname}`
+  const engine = await connect(signal)
+  const mount = { Type: 'volume', Source: volume, Target: '/volume', ReadOnly: readOnly }
+  const body = {
+    User: '0',
+    Entrypoint: ['sleep', String(HELPER_LIFETIME_SECONDS)],
+    Healthcheck: { Test: ['NONE'] },
+    Labels: { [copyLabel]: volume },
+    WorkingDir: mount.Target,
+    HostConfig: { NetworkMode: 'none', Mounts: [{ ...mount, VolumeOptions: { NoCopy: true } }] },
+  }
+  let reason = ''
+  for (const Image of images) {
+    try {
+      const id = await createContainer(engine, { ...body, Image }, { about, logins, name }, signal)
+      await engineRequest(engine, { method: 'POST', path: `/containers/${id}/start`, about }, signal)
+      const shell: VolumeShell = {
+        label: about,
+        async *exec(command, input, execSignal) {
+          return yield* execStream(await connect(execSignal), id, command, { input, signal: execSignal })
+        },
+      }
+      const output = await runScript(shell, { name: 'probe', text: PROBE_SCRIPT, isLive: true }, signal)
+      if (output.endsWith('ready\n')) return shell
+      reason = `${Image} lacks a required program.`
+    } catch (error) {
+      signal.throwIfAborted()
+      reason = errorMessage(error)
+    }
+    await removeContainer(engine, name, signal)
+  }
+  throw new AppError('image.unresolved', `No helper container could be started on ${hostname}. ${reason}`, {
+    field: 'image',
+    hint: 'Choose a helper image that both nodes can pull, such as BusyBox, Alpine or Debian.',
+  })
+}

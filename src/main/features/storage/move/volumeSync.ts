@@ -1,0 +1,212 @@
+// Copies a volume to another node in passes. Each pass copies and verifies only the changes since the previous pass.
+import { hash } from 'node:crypto'
+import { posix } from 'node:path'
+import { AppError } from '../../../../shared/errors.ts'
+import { pause } from '../../../../shared/util/pause.ts'
+import { pluralize } from '../../../core/actions/consequence.ts'
+import {
+  hasSameAttributes,
+  isUntouched,
+  LIST_SCRIPT,
+  parseFileList,
+  type FileEntry,
+  type FileList,
+} from './fileList.ts'
+import {
+  attributesScript,
+  BLOCK_BYTES,
+  FLUSH_SCRIPT,
+  hasContent,
+  hashScript,
+  isLarge,
+  listBlocks,
+  packScripts,
+  parseHashes,
+  prepareScript,
+  readBlocksScript,
+  UNPACK_SCRIPT,
+  writeBlocksScript,
+  type BlockSelection,
+  type HashLookup,
+} from './syncScripts.ts'
+import { runScript, streamScript, type VolumeShell } from './volumeShell.ts'
+
+/** Timestamps are compared in whole seconds. */
+const TIMESTAMP_RESOLUTION_MS = 1100
+
+export interface PassOptions {
+  /** True while the service runs. Files that change during the pass are then left to the next pass. */
+  readonly isLive: boolean
+  readonly signal: AbortSignal
+  readonly onBytes?: (bytes: number) => void
+}
+
+export class VolumeSync {
+  readonly #source: VolumeShell
+  readonly #target: VolumeShell
+  readonly #zeroHash = hash('md5', Buffer.alloc(BLOCK_BYTES))
+  /** The source files whose copies are verified, as they were listed before they were read. */
+  #verified: FileList = new Map()
+  #targetFiles: FileList = new Map()
+  /** The block checksums of the large files on the target, by path. */
+  readonly #targetBlocks = new Map<string, ReadonlyArray<string | null>>()
+
+  /** The target must be empty. */
+  constructor(source: VolumeShell, target: VolumeShell) {
+    this.#source = source
+    this.#target = target
+  }
+
+  /** Unless the pass is live, it throws if the target is not an exact copy afterward. Do not continue after an error. */
+  async runPass(options: PassOptions): Promise<void> {
+    const { isLive, signal } = options
+    const files = await listFiles(this.#source, options)
+    if (isLive) {
+      // Every write after this point must produce a new ctime. That requires a new second, and clean pages,
+      // because a write to a memory-mapped page updates the ctime only if the page is clean.
+      await pause(TIMESTAMP_RESOLUTION_MS, signal)
+      await runScript(this.#source, { name: 'flush', text: FLUSH_SCRIPT }, signal)
+    }
+    const changed = new Map<string, FileEntry>()
+    for (const [path, file] of files)
+      if (!isUntouched(file, this.#verified.get(path)) || changed.has(file.linkTo ?? ''))
+        changed.set(path, file)
+    const contents = selectContents([...changed.values()])
+    const [sourceHash] = await Promise.all([
+      hashFiles(this.#source, contents, options),
+      this.#copySmallFiles(files, changed, options),
+    ])
+    const written = await this.#copyBlocks(contents, sourceHash, options)
+    const [targetHash, filesAfter] = await Promise.all([
+      hashFiles(this.#target, written, options),
+      isLive ? files : listFiles(this.#source, options),
+      this.#applyAttributes(files, changed, options),
+    ])
+
+    const verified = new Map(
+      [...files].filter(([path, file]) => hasSameAttributes(file, this.#targetFiles.get(path))),
+    )
+    for (const [file, blocks] of written) {
+      const sums = listBlocks(file).map((block) => this.#knownHash(file, block))
+      for (const block of blocks) sums[block] = targetHash(file, block)
+      if (isLarge(file)) this.#targetBlocks.set(file.path, sums)
+      if (sums.some((sum, block) => sum === null || sum !== sourceHash(file, block)))
+        verified.delete(file.path)
+    }
+    this.#verified = verified
+    if (!isLive) this.#assertComplete(filesAfter)
+  }
+
+  /** Whether the target's files differ from the source's after the last pass. Nothing may be writing to either. */
+  async hasTargetChanged(signal: AbortSignal): Promise<boolean> {
+    const options = { isLive: false, signal }
+    const before = this.#targetFiles
+    const files = [...(await listFiles(this.#target, options)).values()]
+    if (files.length !== before.size || files.some((file) => !hasSameAttributes(file, before.get(file.path))))
+      return true
+    const lastSecond = [...before.values()].reduce((max, { ctime }) => Math.max(max, ctime), 0)
+    const suspects = selectContents(
+      files.filter((file) => file.ctime >= lastSecond || !isUntouched(file, before.get(file.path))),
+    )
+    const [source, target] = await Promise.all([
+      hashFiles(this.#source, suspects, options),
+      hashFiles(this.#target, suspects, options),
+    ])
+    return [...suspects].some(([file, blocks]) =>
+      blocks.some((block) => source(file, block) === null || source(file, block) !== target(file, block)),
+    )
+  }
+
+  #assertComplete(files: FileList): void {
+    const differences =
+      [...files.values()].filter((file) => !isUntouched(file, this.#verified.get(file.path))).length +
+      [...this.#targetFiles.keys()].filter((path) => !files.has(path)).length
+    if (differences === 0) return
+    throw new AppError(
+      'host.commandFailed',
+      `The copy of ${this.#source.label} differs in ${pluralize(differences, 'file')}.`,
+      {
+        hint: 'Check that nothing else writes to the volume, then move the service again.',
+      },
+    )
+  }
+
+  /** A block that was never written is a hole, so sparse files stay sparse. */
+  #knownHash({ path }: FileEntry, block: number): string | null {
+    const sum = this.#targetBlocks.get(path)?.[block]
+    return sum === undefined ? this.#zeroHash : sum
+  }
+
+  /** Also removes obsolete files and creates folders. */
+  async #copySmallFiles(files: FileList, changed: FileList, options: PassOptions): Promise<void> {
+    const obsolete = [...this.#targetFiles.values()].filter(({ path, kind }) => {
+      const file = changed.get(path)
+      if (file === undefined) return !files.has(path)
+      return kind === 'folder' ? file.kind !== 'folder' : !(isLarge(file) && this.#targetBlocks.has(path))
+    })
+    for (const { path } of obsolete) this.#targetBlocks.delete(path)
+    const text = prepareScript(obsolete, [...changed.values()])
+    if (text !== '') await runScript(this.#target, { name: 'prepare', text }, options.signal)
+    const small = [...changed.values()].filter(
+      (file) => file.kind !== 'folder' && file.linkTo === null && !isLarge(file),
+    )
+    for (const pack of packScripts(small)) await this.#pipe(pack, UNPACK_SCRIPT, options)
+  }
+
+  /** @returns `contents` without the blocks that the target already had */
+  async #copyBlocks(
+    contents: BlockSelection,
+    sourceHash: HashLookup,
+    options: PassOptions,
+  ): Promise<BlockSelection> {
+    const written = [...contents].map(([file, blocks]) => {
+      // The last block is always copied, because truncating the file can change it.
+      const isNeeded = (block: number): boolean =>
+        block === blocks.length - 1 || sourceHash(file, block) !== this.#knownHash(file, block)
+      return [file, blocks.filter(isNeeded)] as const
+    })
+    const large = new Map(written.filter(([file]) => isLarge(file)))
+    if (large.size > 0) await this.#pipe(readBlocksScript(large), writeBlocksScript(large), options)
+    return new Map(written)
+  }
+
+  /** Also flushes the target to disk and lists it. */
+  async #applyAttributes(files: FileList, changed: FileList, { isLive, signal }: PassOptions): Promise<void> {
+    // Replacing a file changes the modification time of its folder.
+    const parents = [...changed.keys()].flatMap((path) => files.get(posix.dirname(path)) ?? [])
+    const attributes = attributesScript([...new Set([...changed.values(), ...parents])])
+    const text = [attributes, FLUSH_SCRIPT, LIST_SCRIPT].join('\n')
+    this.#targetFiles = parseFileList(await runScript(this.#target, { name: 'list', text, isLive }, signal))
+  }
+
+  async #pipe(read: string, write: string, { isLive, signal, onBytes }: PassOptions): Promise<void> {
+    const output = streamScript(this.#source, { name: 'read', text: read, isLive }, signal)
+    async function* count(): AsyncGenerator<Buffer> {
+      for await (const chunk of output) {
+        onBytes?.(chunk.length)
+        yield chunk
+      }
+    }
+    // An archive of changing files can be incomplete, but writing blocks must always succeed.
+    const script = { name: 'write', text: write, input: count(), isLive: isLive && write === UNPACK_SCRIPT }
+    await runScript(this.#target, script, signal)
+  }
+}
+
+const selectContents = (files: readonly FileEntry[]): BlockSelection =>
+  new Map(files.filter(hasContent).map((file) => [file, listBlocks(file)]))
+
+const listFiles = async (shell: VolumeShell, { isLive, signal }: PassOptions): Promise<FileList> =>
+  parseFileList(await runScript(shell, { name: 'list', text: LIST_SCRIPT, isLive }, signal))
+
+async function hashFiles(
+  shell: VolumeShell,
+  selection: BlockSelection,
+  { isLive, signal }: PassOptions,
+): Promise<HashLookup> {
+  if (selection.size === 0) return () => null
+  return parseHashes(
+    selection,
+    await runScript(shell, { name: 'hash', text: hashScript(selection), isLive }, signal),
+  )
+}
