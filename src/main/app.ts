@@ -33,6 +33,7 @@ import { createNetworksFeature } from './features/networks/index.ts'
 import { createNodesFeature } from './features/nodes/index.ts'
 import { createOperationsFeature } from './features/operations/index.ts'
 import { createPeopleFeature, type TokenStore } from './features/people/index.ts'
+import { createRebuildFeature } from './features/rebuild/index.ts'
 import { createRegistriesFeature } from './features/registries/index.ts'
 import { createSecretsFeature } from './features/secrets/index.ts'
 import { createServicesFeature } from './features/services/index.ts'
@@ -246,6 +247,13 @@ export async function createApp(deps: AppDeps): Promise<App> {
     createLogsFeature(core),
     createStandaloneFeature(core),
     createDatabasesFeature(),
+    createRebuildFeature(core, {
+      tools: previewTools,
+      appTools: apps.extendTools,
+      catalogOf: backups.catalogOf,
+      rules: ruleTransfer(store.database),
+      adoptLogin: registries.adoptLogin,
+    }),
     createSettingsFeature(core, { lease: background, alwaysOnHost: alwaysOn.machine }),
     createConnectionsFeature(core, {
       operations: operations.operations,

@@ -100,6 +100,7 @@ describe('a viewer', () => {
         "apps.refs",
         "apps.plan",
         "webhooks.secret",
+        "rebuild.propose",
         "swarm.joinToken",
         "swarm.unlockKey",
         "swarm.readBackup",
@@ -145,6 +146,7 @@ describe('an operator', () => {
     expect(kinds.filter((kind) => getRequiredRole({ kind }) === 'admin')).toMatchInlineSnapshot(`
       [
         "node.remove",
+        "cluster.rebuild",
         "swarm.init",
         "swarm.forceNew",
         "swarm.join",
@@ -544,6 +546,8 @@ const swarmBody = { advertiseAddr: '10.0.0.1' }
 const bodies: Readonly<Record<string, unknown>> = {
   'PUT /api/heartbeat': { url: 'http://127.0.0.1:9/' },
   'POST /api/actions': { kind: 'service.restart', service: 'shop_web' },
+  'POST /api/swarm/rebuild': { scope: { kind: 'node', node: 'gone' } },
+  'POST /api/swarm/rebuild/proposal': { scope: { kind: 'node', node: 'gone' } },
   'POST /api/backups/accept-size': { dataId: 'database:auth_db' },
   'POST /api/automation': {
     name: 'nightly',

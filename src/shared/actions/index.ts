@@ -15,6 +15,7 @@ import * as images from './images.ts'
 import { createNetwork, removeNetwork } from './networks.ts'
 import * as nodes from './nodes.ts'
 import * as previews from './previews.ts'
+import * as rebuild from './rebuild.ts'
 import * as secrets from './secrets.ts'
 import * as services from './services.ts'
 import * as stacks from './stacks.ts'
@@ -88,6 +89,7 @@ const descriptions = [
   backups.testDefinition,
   backups.restoreBackup,
   backups.removeBackups,
+  rebuild.rebuildCluster,
   cluster.initSwarm,
   cluster.forceNewCluster,
   cluster.joinSwarm,

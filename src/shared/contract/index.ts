@@ -20,6 +20,7 @@ import { networksContract } from './networks.ts'
 import { nodesContract } from './nodes.ts'
 import { peopleContract } from './people.ts'
 import { previewsContract, webhooksContract } from './previews.ts'
+import { rebuildContract } from './rebuild.ts'
 import { registriesContract } from './registries.ts'
 import { secretsContract } from './secrets.ts'
 import { servicesContract } from './services.ts'
@@ -56,6 +57,7 @@ export const contract = {
   alerts: alertsContract,
   automation: automationContract,
   backups: backupsContract,
+  rebuild: rebuildContract,
   swarm: swarmContract,
   terminals: terminalsContract,
   forwards: forwardsContract,

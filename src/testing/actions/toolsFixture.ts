@@ -7,6 +7,7 @@ import type { AppTools } from '../../main/features/apps/appTools.ts'
 import type { BackupTools } from '../../main/features/backups/backupTools.ts'
 import type { ClusterTools } from '../../main/features/cluster/clusterTools.ts'
 import type { NodeTools } from '../../main/features/nodes/nodeTools.ts'
+import type { RebuildTools } from '../../main/features/rebuild/rebuildTools.ts'
 import type { SetupTools } from '../../main/features/setup/setupTools.ts'
 import type { ProjectTools } from '../../main/features/standalone/projectTools.ts'
 import type { MoveTools } from '../../main/features/storage/move/moveRecord.ts'
@@ -17,6 +18,7 @@ export type AllTools = AlwaysOnTools &
   ClusterTools &
   MoveTools &
   NodeTools &
+  RebuildTools &
   SetupTools &
   ProjectTools
 
@@ -130,6 +132,11 @@ export function toolsWith(overrides: Partial<AllTools>): AllTools {
       recordLoad: unexpected('the result of a restore'),
       remove: unexpected('a data backup to remove'),
     },
+    rebuildJournal: unexpected('the journal of a restore'),
+    destinationNames: () => [],
+    cachedBackups: () => [],
+    rules: { find: () => null, import: unexpected('a rule to save') },
+    adoptCredentials: unexpected('credentials to save'),
     imageRegistry: unexpected('a registry'),
     context: unexpected('a build context'),
     project: unexpected('a project'),

@@ -33,6 +33,7 @@ export const owners = {
   alertChannel: (channelId: string): string => `alertChannel:${channelId}`,
   /** `USER:TOKEN` for a Git server such as `https://github.com`. */
   gitServer: (origin: string): string => `git:${origin}`,
+  rebuild: (connectionId: string): string => `rebuild:${connectionId}`,
   /** An app's build secrets, as JSON. */
   app: (connectionId: string, app: string): string => `app:${connectionId}:${app}`,
   /** The signing secret of a cluster's webhook. */

@@ -213,7 +213,7 @@ export async function deployApp(
 const findingSuffix = (finding: PortFinding | null): string => (finding === null ? '' : `. ${finding.text}`)
 
 /** Reports a canceled step as stopped instead of failed. */
-const stoppable = (step: Step): Step => ({
+export const stoppable = (step: Step): Step => ({
   ...step,
   async *run(stepTools, stopSignal) {
     try {

@@ -50,6 +50,10 @@ export { detectImageCapabilities } from './imageCapabilities.ts'
 export { readFailedTaskLog } from './logTail.ts'
 export { recordInterruptedBuilds } from './recordBuild.ts'
 export { predictAppSpec, type AppAction } from './predictAppSpec.ts'
+export type { AppTools } from './appTools.ts'
+export { stoppable } from './deployApp.ts'
+export { createRegistryLogin } from './registry/registryFiles.ts'
+export { restoreAppImage } from './restoreAppImage.ts'
 export type { FollowedBranch } from './watchCommits.ts'
 export type { ReceiveWebhook } from './webhooks/index.ts'
 
@@ -131,6 +135,20 @@ export function createAppsFeature(
   )
   const handlersFor = ({ connectionId }: { readonly connectionId: string }) =>
     clusters.connection(connectionId).demo ? demo : realHandlers
+  const extendTools = (tools: ActionTools): AppTools => {
+    const { id } = tools.connection
+    const isDemo = clusters.connection(id).demo
+    return {
+      ...tools,
+      ...previews.tools(id),
+      stacks,
+      context: (contextId) => contexts.get(contextId),
+      appStore,
+      buildVersion: isDemo ? buildDemoVersion : buildVersion,
+      buildSecrets: createBuildSecretStore(store.secrets, id),
+      saveDockerfile: isDemo ? rejectRepositoryChange : (file, signal) => saveDockerfile(file, git, signal),
+    }
+  }
   return {
     book: appStore,
     receiveWebhook: webhooks.receive,
@@ -142,20 +160,8 @@ export function createAppsFeature(
       unattendedCounts.set(services, count)
       return count
     },
-    actions: bindTools(appActions, (tools): AppTools => {
-      const { id } = tools.connection
-      const isDemo = clusters.connection(id).demo
-      return {
-        ...tools,
-        ...previews.tools(id),
-        stacks,
-        context: (contextId) => contexts.get(contextId),
-        appStore,
-        buildVersion: isDemo ? buildDemoVersion : buildVersion,
-        buildSecrets: createBuildSecretStore(store.secrets, id),
-        saveDockerfile: isDemo ? rejectRepositoryChange : (file, signal) => saveDockerfile(file, git, signal),
-      }
-    }),
+    extendTools,
+    actions: bindTools(appActions, extendTools),
     tools: ({ id, name }: ActionTools['connection']) => ({
       logins: (image: string) =>
         isInSwarmRegistry(image)

@@ -181,11 +181,15 @@ export function openCatalog(
     extendTools,
     handlers,
     book: destinationStore,
+    listCached: () => backupStore.listCached(),
     failures,
     background,
     /** Cleans up after operations that were interrupted when a previous process exited. */
     cutOff: (interrupted: ReadonlyArray<{ readonly operation: Operation }>) => {
-      const own = interrupted.filter(({ operation }) => operation.action.kind.startsWith('backup.'))
+      const own = interrupted.filter(
+        ({ operation }) =>
+          operation.action.kind.startsWith('backup.') || operation.action.kind === 'cluster.rebuild',
+      )
       const ids = new Set(own.map(({ operation }) => operation.connectionId))
       if (ids.size > 0) disposers.push(cleanUpInterrupted(ids, { clusters, tools, log: deps.log }))
     },

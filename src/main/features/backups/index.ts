@@ -17,7 +17,13 @@ export { backupLabel, databaseStorage, type DatabaseKind } from './databaseImage
 export { databaseTools } from './databaseTools.ts'
 export { dumpDatabase } from './dumpDatabase.ts'
 export { loadDatabase, type NewServer } from './loadDatabase.ts'
-export { getFreeDiskBytes } from './diskSpace.ts'
+export { checkDiskSpace, getFreeDiskBytes } from './diskSpace.ts'
+export type { BackupTools } from './backupTools.ts'
+export type { StoredBackup } from './backupTypes.ts'
+export { acceptsLogin, type DatabaseLogin } from './databaseLogins.ts'
+export { restoreIntoNewVolume } from './restoreNewVolume.ts'
+export { pinConstraints, serverFromSpec } from './restorePlan.ts'
+export { verifyServicesStep } from './verifyRestore.ts'
 export { cleanUpScratch } from './scratchContainers.ts'
 export { withTransferProgress } from './transferProgress.ts'
 
@@ -74,6 +80,7 @@ export function createBackupsFeature(core: Core, featureDeps: BackupsFeatureDeps
       if (swarmId !== undefined)
         catalogOf(connectionId).book.addMove({ ...relocation, swarmId, at: new Date().toISOString() })
     },
+    catalogOf,
     background: real.background,
     cutOff: real.cutOff,
     close: () => void Promise.all([real.close(), demo?.close()]),

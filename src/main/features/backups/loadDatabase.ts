@@ -21,6 +21,7 @@ import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { checkDataFiles, inspectServer } from './databaseContainer.ts'
 import { COPY_FILES_HINT, databaseError, loadError, type ToolFailure } from './databaseErrors.ts'
 import type { DatabaseKind } from './databaseImages.ts'
+import { appendPasswordChanges, setMongoPassword, type DatabaseLogin } from './databaseLogins.ts'
 import { databaseTools } from './databaseTools.ts'
 import { scratchLabels, scratchName } from './scratchContainers.ts'
 import { putFiles } from './volumeFiles.ts'
@@ -35,6 +36,8 @@ export interface NewServer {
   /** The service's entrypoint, if set, followed by its arguments. */
   readonly args: readonly string[]
   readonly user: string | null
+  /** Passwords that replace the ones in the dump. */
+  readonly passwords?: readonly DatabaseLogin[]
 }
 
 interface Dump {
@@ -66,7 +69,7 @@ export async function loadDatabase(
   logins: RegistryAuthProvider,
   signal: AbortSignal,
 ): Promise<string> {
-  const { kind, image, volume, user } = server
+  const { kind, image, volume, user, passwords = [] } = server
   const tools = databaseTools[kind]
   const about = `a temporary ${image} server`
   const { superuser, data } =
@@ -120,9 +123,14 @@ export async function loadDatabase(
     await waitUntilReady(engine, { id, about, ready: tools.ready, env }, signal)
     await checkDataFiles(engine, { container: id, kind, name: image }, signal, true)
     const script = volume === null ? tools.load : `${CHECK_MARKER}\n${tools.load}`
-    const options = { signal, env, ...(tools.loadsFile ? {} : { input: data }) }
+    const options = {
+      signal,
+      env,
+      ...(tools.loadsFile ? {} : { input: appendPasswordChanges(kind, data, passwords) }),
+    }
     const { code, stdout, stderr } = await execInContainer(engine, id, ['sh', '-c', script], options)
     if (code !== 0) throw loadError('The dump could not be loaded', { code, output: stderr }, FAILURE_HINT)
+    if (kind === 'mongodb') for (const login of passwords) await setMongoPassword(engine, id, login, signal)
     if (volume !== null) await post('stop', { t: STOP_TIMEOUT_SECONDS })
     const summary = stdout.toString().trim().split('\n').at(-1) ?? ''
     return summary.replaceAll(/\b1 (\w+)s\b/g, '1 $1')

@@ -126,7 +126,7 @@ async function createMoveSteps(
 }
 
 /** The steps that change data, and the state that they share. */
-class Restore {
+export class Restore {
   readonly #plan: RestorePlan
   readonly #stoppedServices: readonly StoppedService[]
   readonly #tools: BackupTools

@@ -14,7 +14,7 @@ import type { ActionContext } from '../../core/actions/defineAction.ts'
 import { requestJson } from '../../core/docker/readRequests.ts'
 import { list, parseRecord, text } from '../../core/docker/fieldSchemas.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { readService, type RawSpec } from '../../core/state/read/rawService.ts'
+import { imageOf, readService, type RawSpec } from '../../core/state/read/rawService.ts'
 import type { SpecChange } from '../../core/actions/tools.ts'
 import {
   movedSpec,
@@ -372,11 +372,15 @@ export async function serverOf(
     )
   }
   const { Spec } = await readService(engine, service.id, signal)
-  const about = `service ${service.name}`
-  const { Env, Command, Args, User } = parseRecord(container, Spec.TaskTemplate.ContainerSpec ?? {}, about)
+  return { ...serverFromSpec(kind, Spec), image: service.image }
+}
+
+export function serverFromSpec(kind: DatabaseKind, spec: RawSpec): Omit<NewServer, 'volume'> {
+  const about = `service ${spec.Name}`
+  const { Env, Command, Args, User } = parseRecord(container, spec.TaskTemplate.ContainerSpec ?? {}, about)
   return {
     kind,
-    image: service.image,
+    image: imageOf(spec),
     env: Env ?? [],
     args: [...(Command ?? []), ...(Args ?? [])],
     user: User || null,

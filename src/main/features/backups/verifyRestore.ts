@@ -108,8 +108,10 @@ export async function verifyRunningServer(
   })
 }
 
+type RestoredData = Pick<RestorePlan, 'backup' | 'node' | 'volume' | 'share' | 'users' | 'uses'>
+
 /** The last step of a restore that stops or moves services. */
-export function verifyServicesStep(plan: RestorePlan, tools: ActionTools): Step {
+export function verifyServicesStep(plan: RestoredData, tools: ActionTools): Step {
   return {
     title: 'Check that the services use the restored data',
     async *run(steps: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
@@ -139,7 +141,7 @@ const shouldRun = ({ mode }: Service): boolean =>
 /** Returns null if the user canceled the operation. */
 async function* verifyService(
   service: Service,
-  plan: RestorePlan,
+  plan: RestoredData,
   { tools, steps }: { readonly tools: ActionTools; readonly steps: StepTools },
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress, string | null> {
@@ -189,7 +191,7 @@ type ContainerMount = z.infer<typeof containerRecord>['Mounts'][number]
 async function verifyContainer(
   engine: Engine,
   { service, container, hostname }: { service: Service; container: string; hostname: string },
-  plan: RestorePlan,
+  plan: RestoredData,
   signal: AbortSignal,
 ): Promise<void> {
   const about = `the container of ${service.name}`
@@ -235,7 +237,7 @@ export function findMountProblem(
 const dataNotUsedError = (
   { name }: Service,
   reason: string,
-  { node, share, volume }: RestorePlan,
+  { node, share, volume }: RestoredData,
 ): AppError =>
   new AppError('operation.failed', `${name} does not use the restored data: ${reason}.`, {
     hint: `Check the tasks and mounts of ${name}. It must mount ${share === null ? `${volume} and run on ${node.hostname}` : share.address}.`,

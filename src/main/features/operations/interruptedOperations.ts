@@ -40,6 +40,7 @@ export function getRemainingEffect(operation: Operation, state: ClusterState | n
       detail: `Swarmdeck completes the move if ${action.service} was already switched to ${action.node}, and reverts it otherwise`,
       undo,
     }
+  if (action.kind === 'cluster.rebuild') return { detail: 'Run the restore again to continue', undo }
   if (action.kind === 'service.exec')
     return { detail: 'The command may still be running in its container', undo }
   if (!emptiesNode(operation)) {

@@ -31,7 +31,10 @@ export { findReferencedFiles, parseComposeRoot } from './files/referencedFiles.t
 export { inspectNodes } from './inspectNodes.ts'
 export { planSource } from './planSource.ts'
 export { removeVolumesStep } from './removeSteps.ts'
-export type { StoredRevision } from './revisionTable.ts'
+export { revisionDocument, type StoredRevision } from './revisionTable.ts'
+export { createNetwork } from './applyObjects.ts'
+export { readLiveSwarm, type LiveSwarm } from './liveStack.ts'
+export { prepareStackFileChange, saveChangedFile } from './stackFileChange.ts'
 export type { StackActionTools } from './stackActionTools.ts'
 
 interface StacksFeatureDeps {

@@ -2,6 +2,7 @@
 // if its request or response has a different shape. The first matching route wins.
 import { z } from 'zod'
 import { heartbeatInput } from '../../../shared/model/alwaysOn.ts'
+import { rebuildScope } from '../../../shared/actions/rebuild.ts'
 import { destinationDraft } from '../../../shared/model/backupDestination.ts'
 import { act, call } from './routeMappings.ts'
 import { LONG_WAIT_SECONDS } from './operation.ts'
@@ -137,6 +138,9 @@ export const routes: readonly Route[] = [
   route('POST', '/api/backups/destinations', 'Add a backup destination',
     call('backups', 'saveDestination', { body: destinationDraft, fixed: { isNew: true }, status: 201 })),
   route('DELETE', '/api/backups/destinations/:name', 'Remove a backup destination', call('backups', 'removeDestination')),
+  route('POST', '/api/swarm/rebuild/proposal', 'Propose replacement nodes for a restore',
+    call('rebuild', 'propose', { body: z.object({ scope: rebuildScope }) })),
+  route('POST', '/api/swarm/rebuild', 'Restore a cluster, a stack or a lost node', act('cluster.rebuild')),
 
   route('POST', '/create', 'Build and deploy an app (alias of POST /api/apps)', apps.create),
   route('POST', '/remove', 'Remove the app named in the body', apps.removeByName),

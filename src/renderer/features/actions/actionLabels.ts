@@ -16,6 +16,7 @@ export function targetOf(action: ActionInput): string {
   if (action.kind === 'image.prune') return namesOf(action.nodes, 'nodes')
   // The action has only the node id. The preview supplies the name.
   if (action.kind === 'swarm.renewAddress') return 'this manager'
+  if (action.kind === 'cluster.rebuild') return 'from a backup'
   if ('app' in action) return action.app
   if ('node' in action) return action.node ?? ''
   if ('draft' in action) return action.draft.name

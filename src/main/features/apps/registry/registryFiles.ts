@@ -128,9 +128,7 @@ exec nginx -c /tmp/nginx.conf
  * @param node hostname of the node that stores the images
  */
 export async function registryFiles(node: string): Promise<StackSource> {
-  const password = randomBytes(24).toString('hex')
-  // Use a low bcrypt cost, because the hash is verified on every request. That is safe for a random 192-bit password.
-  const htpasswd = `${registryUser}:${await hash(password, 4)}\n`
+  const { password, htpasswd } = await createRegistryLogin()
   const texts = {
     'docker-compose.yml': compose(node),
     'store.yml': store,
@@ -144,4 +142,11 @@ export async function registryFiles(node: string): Promise<StackSource> {
     env: {},
     profiles: [],
   }
+}
+
+export async function createRegistryLogin(): Promise<{ password: string; htpasswd: string }> {
+  const password = randomBytes(24).toString('hex')
+  // Use a low bcrypt cost, because the hash is verified on every request. That is safe for a random 192-bit password.
+  const htpasswd = `${registryUser}:${await hash(password, 4)}\n`
+  return { password, htpasswd }
 }

@@ -1,0 +1,106 @@
+// Gets the image of a restored app onto the nodes: from its registry, from a backup, or by building its commit again.
+import { deployApp } from '../../../shared/actions/apps.ts'
+import type { AppRecord } from '../../../shared/apps/appRecord.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import { eligibleNodes } from '../../../shared/swarm/constraintMatch.ts'
+import type { StepTools } from '../../core/actions/acceptedAction.ts'
+import type { StepProgress } from '../../core/actions/steps.ts'
+import { pullImage } from '../../core/images/pullImage.ts'
+import { imageOf, type RawSpec } from '../../core/state/read/rawService.ts'
+import { variablesOf, versionLabelKey, withRecord, withVersion } from './appSpec.ts'
+import type { AppTools } from './appTools.ts'
+import { chooseBuilder } from './chooseBuilder.ts'
+import { toBuildFields } from './deployLatestCommit.ts'
+import { distributeOverSsh, localImageName } from './distributeImage.ts'
+import { planDeploy } from './planDeploy.ts'
+
+interface RestoredApp {
+  readonly spec: RawSpec
+  readonly record: AppRecord
+  /** Loads the saved image on a node under the given tag. Null if the backup has no image. */
+  readonly loadArchive: ((node: SwarmNode, tag: string) => Promise<void>) | null
+}
+
+/** Returns the spec with an image that the nodes can run. Errors: `git.*`, `build.failed`, `ssh.*`. */
+export async function* restoreAppImage(
+  { spec, record, loadArchive }: RestoredApp,
+  tools: AppTools,
+  steps: StepTools,
+  signal: AbortSignal,
+): AsyncGenerator<StepProgress, RawSpec> {
+  const app = spec.Name
+  const { nodes, info } = steps.state()
+  const criteria = {
+    buildOn: '',
+    builtOn: record.buildOn,
+    connected: info?.nodeId,
+    metrics: tools.nodeMetrics(),
+  }
+  const { node: builder } = chooseBuilder(nodes.values(), criteria)
+  const version = record.versions.find(({ image }) => image === imageOf(spec))
+  // The user has set an image that Swarmdeck did not build.
+  if (version === undefined) return spec
+  if (!version.image.startsWith(localImageName(app))) {
+    yield { detail: 'Pulling the image' }
+    try {
+      await pullImage(
+        await (await tools.nodeHost(builder.id, signal)).engine(signal),
+        version.image,
+        tools.logins,
+        signal,
+      )
+      return spec
+    } catch (error) {
+      if (signal.aborted || !(error instanceof AppError)) throw error
+      yield { detail: error.message, log: [error.message] }
+    }
+  }
+  const tag = `${localImageName(app)}:${version.commit}`
+  // The images of the other versions were lost too, so a rollback must not offer them.
+  const withImage = (image: string): RawSpec =>
+    withRecord(withVersion(spec, app, { ...version, image }), {
+      ...record,
+      versions: [{ ...version, image }],
+    })
+  if (loadArchive !== null) {
+    yield { detail: `Loading the image on ${builder.hostname}` }
+    await loadArchive(builder, tag)
+    const others = eligibleNodes(nodes.values(), [
+      `node.id!=${builder.id}`,
+      `node.platform.arch==${builder.architecture}`,
+    ])
+    const options = { image: tag, builder, nodes: others, label: versionLabelKey(app, version.commit) }
+    return withImage((yield* distributeOverSsh(options, tools, (each) => steps.engine(each), signal)).image)
+  }
+  yield { detail: `Fetching commit ${version.commit}` }
+  const { source, type, port, target = '' } = record
+  const found = await tools.repositories.inspect({ ...source, ref: version.commit }, { type, port }, signal)
+  const action = deployApp.schema.parse({
+    kind: 'app.deploy',
+    app,
+    source,
+    context: tools.cacheContext(found.context),
+    ...toBuildFields(found, record.dockerfile),
+    commit: version.commit,
+    port,
+    target,
+    env: variablesOf(spec),
+    buildOn: builder.id,
+    volumes: [],
+    domain: '',
+  })
+  const plan = await planDeploy(await steps.engine(signal), action, tools, signal)
+  // The registry may not be running yet, so the image is copied to the nodes directly.
+  const build = await tools.buildVersion(
+    { ...plan, currentRecord: record, registry: '', image: tag },
+    null,
+    tools,
+    signal,
+  )
+  for (const step of build.steps) {
+    yield* step.run(steps, signal)
+    signal.throwIfAborted()
+  }
+  return withImage(build.built().image)
+}

@@ -1,0 +1,112 @@
+// Proposes, previews and runs `cluster.rebuild`.
+import { rebuildCluster, type RebuildScope } from '../../../shared/actions/rebuild.ts'
+import type { RebuildProposal } from '../../../shared/contract/rebuild.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { formatList } from '../../core/actions/consequence.ts'
+import { defineAction } from '../../core/actions/defineAction.ts'
+import { runSteps } from '../../core/actions/steps.ts'
+import { stoppable } from '../apps/index.ts'
+import { dataAtRiskError } from '../services/index.ts'
+import { readDefinitionSource } from './fromDefinition.ts'
+import { readLostNodeSource } from './fromLostNode.ts'
+import { applyChoices, proposeMapping } from './nodeMapping.ts'
+import type { RebuildAction, RebuildContext, RebuildTools } from './rebuildTools.ts'
+
+/** The connections with a running restore. Each connection has only one journal. */
+const running = new Set<string>()
+
+async function readSource(
+  { scope, secrets }: Pick<RebuildAction, 'scope' | 'secrets'>,
+  context: RebuildContext,
+) {
+  const { tools, signal } = context
+  const source = await (scope.kind === 'node'
+    ? readLostNodeSource(scope.node, context)
+    : readDefinitionSource(scope, secrets, context))
+  const nodes = [...(await tools.clusterState(signal)).nodes.values()]
+  return { source, nodes, proposed: proposeMapping(source.nodes, nodes, tools.rebuildJournal().read().nodes) }
+}
+
+export async function proposeRebuild(scope: RebuildScope, context: RebuildContext): Promise<RebuildProposal> {
+  const { source, proposed } = await readSource({ scope, secrets: {} }, context)
+  return {
+    nodes: source.nodes.map(({ id, hostname, role, data }, index) => ({
+      key: id,
+      hostname,
+      role,
+      data,
+      proposed: proposed[index]?.to.id ?? null,
+    })),
+    secrets: source.missingSecrets,
+  }
+}
+
+async function planRebuild(action: RebuildAction, context: RebuildContext) {
+  const { source, nodes, proposed } = await readSource(action, context)
+  const mapping = applyChoices(proposed, action.nodes, nodes)
+  return { ...(await source.plan(mapping)), mapping, missingSecrets: source.missingSecrets }
+}
+
+const rebuild = defineAction<'cluster.rebuild', RebuildTools>({
+  preview: async (action, context) => {
+    const { title, intro, consequences, risks } = await planRebuild(action, { ...context, isPreview: true })
+    return {
+      title,
+      intro,
+      consequences: [...consequences],
+      ...(risks.length > 0 && { dataRisks: risks }),
+      confirm: 'Restore',
+      destructive: false,
+      typedName: null,
+      note: 'No existing data is overwritten.',
+    }
+  },
+  run: async (request, context) => {
+    const { connection } = context.tools
+    const { steps, result, risks, mapping, missingSecrets } = await planRebuild(request, context)
+    // The action of an earlier operation has masked values, which must never become secrets.
+    const masked = rebuildCluster.withoutSecrets(request).secrets
+    const missing = missingSecrets
+      .map(({ name }) => name)
+      .filter((name) => request.secrets[name] === masked[name] || request.secrets[name]?.trim() === '')
+    if (missing.length > 0)
+      throw new AppError('input.invalid', `The restore needs a value for ${formatList(missing)}.`, {
+        field: `secrets.${missing[0]}`,
+        hint: 'Enter a value for each secret that the backup does not provide.',
+      })
+    if (risks.length > 0 && request.acceptDataLoss !== true) throw dataAtRiskError(risks, false)
+    if (running.has(connection.id))
+      throw new AppError('engine.conflict', `Another restore is running on ${connection.name}.`, {
+        hint: 'Wait for it to finish, or stop it.',
+      })
+    const journal = context.tools.rebuildJournal()
+    journal.record({ nodes: Object.fromEntries(mapping.map(({ from, to }) => [from.id, to.id])) })
+    const lost = request.scope.kind === 'node' ? mapping[0]?.from : undefined
+    const scope: RebuildScope = lost === undefined ? request.scope : { kind: 'node', node: lost.hostname }
+    const action = { ...request, scope, secrets: {}, acceptDataLoss: undefined }
+    const summary = {
+      done: () => result,
+      describeState: () => 'The restore is incomplete. Run it again to continue',
+    }
+    return {
+      target: {
+        ...rebuildCluster.labels(action).target,
+        id: scope.kind === 'stack' ? scope.stack : (lost?.id ?? null),
+      },
+      follow: {
+        kind: 'steps',
+        run: (tools, signal) => runSteps(steps.map(stoppable), summary, tools, signal),
+      },
+      warnings: risks.map(({ text }) => `Data loss was accepted: ${text}`),
+      undo: null,
+      action,
+      onStart: () => void running.add(connection.id),
+      onEnd: (state) => {
+        running.delete(connection.id)
+        if (state === 'converged') journal.finish()
+      },
+    }
+  },
+})
+
+export const rebuildActions = { 'cluster.rebuild': rebuild }

@@ -1,0 +1,94 @@
+// Verifies that restored services run, use their restored volumes and accept their new passwords.
+import { AppError } from '../../../shared/errors.ts'
+import type { Service } from '../../../shared/model/service.ts'
+import type { StepTools } from '../../core/actions/acceptedAction.ts'
+import { watch, type Step } from '../../core/actions/steps.ts'
+import { watchServiceUpdate, type createBatchReader } from '../../core/actions/watchServiceUpdate.ts'
+import { waitUntil } from '../../core/jobs/waitUntil.ts'
+import { readService } from '../../core/state/read/rawService.ts'
+import { acceptsLogin, verifyServicesStep } from '../backups/index.ts'
+import { mountsOf } from '../services/index.ts'
+import type { RebuildTools } from './rebuildTools.ts'
+import type { VolumeRestore } from './restoreVolumes.ts'
+import type { ChangedLogin } from './secretValues.ts'
+
+const POLL_INTERVAL_MS = 1000
+const CHECK_TIMEOUT_MS = 90_000
+
+interface ServiceCheck {
+  readonly name: string
+  /** The volumes that the service must use. */
+  readonly restores: readonly VolumeRestore[]
+  readonly logins: readonly ChangedLogin[]
+  /** If true, later steps wait for the result. */
+  readonly isBlocking: boolean
+  readonly read: ReturnType<typeof createBatchReader>
+}
+
+export const checkServiceStep = (
+  { name, restores, logins, isBlocking, read }: ServiceCheck,
+  tools: RebuildTools,
+): Step => ({
+  title: `Check ${name}`,
+  async *run(steps, signal) {
+    const { ID: id, Spec: spec } = await readService(await steps.engine(signal), name, signal)
+    yield { detail: 'Waiting for its tasks', isAccepted: !isBlocking }
+    const result = yield* watch(steps, signal, watchServiceUpdate(id, false, { skipJob: true, read }))
+    if (result === null) return { state: 'stopped' }
+    const service = await waitUntil({
+      read: async () => steps.state().services.get(id),
+      isDone: Boolean,
+      intervalMs: POLL_INTERVAL_MS,
+      timeoutMs: CHECK_TIMEOUT_MS,
+      signal,
+    })
+    if (result.state !== 'converged' || service === undefined)
+      throw new AppError('operation.failed', `${name} is not running. ${result.detail}.`, {
+        hint: `Check the tasks and logs of ${name}.`,
+      })
+    for (const restore of restores) {
+      const { volume } = restore
+      const uses = mountsOf(spec)
+        .filter(({ Source }) => Source === volume)
+        .map(({ Target }) => ({ serviceId: id, volume, folder: Target }))
+      const outcome = yield* verifyServicesStep(
+        { ...restore, share: null, users: [service], uses },
+        tools,
+      ).run(steps, signal)
+      if (outcome.state === 'stopped') return outcome
+    }
+    for (const login of service.desired > 0 ? logins : []) {
+      yield { detail: 'Logging in with the new password' }
+      await checkLogin(service, login, { tools, steps }, signal)
+    }
+    return { state: 'done', detail: result.detail }
+  },
+})
+
+async function checkLogin(
+  { id, name, database }: Service,
+  login: ChangedLogin,
+  { tools, steps }: { readonly tools: RebuildTools; readonly steps: StepTools },
+  signal: AbortSignal,
+): Promise<void> {
+  const tryLogin = async (): Promise<boolean> => {
+    const task = [...steps.state().tasks.values()].find(
+      ({ serviceId, phase }) => serviceId === id && phase === 'running',
+    )
+    if (!task?.nodeId || !task.containerId || database === undefined) return false
+    const limit = AbortSignal.any([signal, AbortSignal.timeout(CHECK_TIMEOUT_MS)])
+    const engine = await (await tools.nodeHost(task.nodeId, limit)).engine(limit)
+    return acceptsLogin(engine, { container: task.containerId, kind: database.kind }, login, limit)
+  }
+  await waitUntil({
+    read: tryLogin,
+    isDone: Boolean,
+    intervalMs: POLL_INTERVAL_MS,
+    timeoutMs: CHECK_TIMEOUT_MS,
+    timeoutError: () =>
+      new AppError('operation.failed', `${name} does not accept the password in ${login.file}.`, {
+        hint: 'Set that password in the database, or rotate the secret to the previous password.',
+      }),
+    signal,
+  })
+}

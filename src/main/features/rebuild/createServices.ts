@@ -1,0 +1,76 @@
+// Creates a service from its saved spec.
+import { AppError } from '../../../shared/errors.ts'
+import type { ClusterDefinition } from '../../../shared/model/clusterDefinition.ts'
+import { getPath, listOf, recordOf, textOf } from '../../../shared/util/json.ts'
+import type { Step } from '../../core/actions/steps.ts'
+import { withObjectIds } from '../../core/compose/convert/fileObjects.ts'
+import { engineRequest } from '../../core/docker/engineRequest.ts'
+import { imageOf, readService, type RawSpec } from '../../core/state/read/rawService.ts'
+import { prepareStackFileChange, readLiveSwarm, saveChangedFile, type LiveSwarm } from '../stacks/index.ts'
+import { constraintsOf } from './nodeMapping.ts'
+import type { RebuildTools } from './rebuildTools.ts'
+import type { VolumeRestore } from './restoreVolumes.ts'
+
+const idsByName = (objects: LiveSwarm['secrets']) =>
+  Object.fromEntries(objects.map(({ id, name }) => [name, id]))
+
+/**
+ * Returns a function that builds the step for a service, given its spec before it was pinned to its data.
+ * @param specs the specs to create, by name
+ */
+export function createServiceSteps(
+  {
+    definition,
+    restores,
+  }: { readonly definition: ClusterDefinition; readonly restores: readonly VolumeRestore[] },
+  specs: ReadonlyMap<string, RawSpec>,
+  tools: RebuildTools,
+) {
+  const created = new Set<string>()
+  let live: LiveSwarm | undefined
+  return (unpinned: RawSpec): Step => ({
+    title: `Create ${unpinned.Name}`,
+    async *run(steps, signal) {
+      yield { detail: '' }
+      const engine = await steps.engine(signal)
+      const { networks, secrets, configs } = (live ??= await readLiveSwarm(engine, signal))
+      const { Networks: legacyNetworks, ...spec } = specs.get(unpinned.Name) ?? unpinned
+      const Networks = listOf(spec.TaskTemplate['Networks'] ?? legacyNetworks).map((each) => {
+        const target = textOf(getPath(each, 'Target'))
+        const name = definition.networks.find(({ id }) => id === target)?.name ?? target
+        return {
+          ...recordOf(each),
+          Target: networks.find((network) => network.name === name && network.scope === 'swarm')?.id ?? name,
+        }
+      })
+      const ids = { secrets: idsByName(secrets), configs: idsByName(configs) }
+      const body = withObjectIds({ ...spec, TaskTemplate: { ...spec.TaskTemplate, Networks } }, ids)
+      const registryAuth = (await tools.logins(imageOf(spec))) ?? undefined
+      await engineRequest(
+        engine,
+        { method: 'POST', path: '/services/create', body, registryAuth, about: `service ${spec.Name}` },
+        signal,
+      )
+      created.add(spec.Name)
+      // A volume that is in use no longer equals its backup, so a later restore must treat it as existing data.
+      for (const { node, volume, services } of restores)
+        if (services.includes(spec.Name) && services.every((name) => created.has(name)))
+          tools.rebuildJournal().forgetVolume(`${node.id}/${volume}`)
+
+      const stack = definition.services.find(({ name }) => name === spec.Name)?.stack ?? null
+      if (stack === null || constraintsOf(spec).join() === constraintsOf(unpinned).join())
+        return { state: 'done', detail: '' }
+      const { Spec: after } = await readService(engine, spec.Name, signal)
+      const before = {
+        ...after,
+        TaskTemplate: { ...after.TaskTemplate, Placement: unpinned.TaskTemplate.Placement },
+      }
+      const file = await prepareStackFileChange({ engine, tools, signal }, [before, after])
+      if (file instanceof AppError)
+        return { state: 'done', detail: `Add its new constraints to the stack file. ${file.message}` }
+      const { onEnd } = await saveChangedFile(file, tools, [before, after])
+      onEnd('converged', `Pinned ${spec.Name} to its restored data`)
+      return { state: 'done', detail: 'Its new constraints were saved to the stack file' }
+    },
+  })
+}

@@ -1,0 +1,215 @@
+// Plans the restore of a cluster or stack. It creates only the objects that are absent, so a second run continues the first.
+import type { RebuildScope } from '../../../shared/actions/rebuild.ts'
+import { isApp, readAppRecord, weightKey } from '../../../shared/apps/appRecord.ts'
+import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
+import type { ClusterDefinition } from '../../../shared/model/clusterDefinition.ts'
+import { eligibleNodes } from '../../../shared/swarm/constraintMatch.ts'
+import { pluralize } from '../../core/actions/consequence.ts'
+import type { Step } from '../../core/actions/steps.ts'
+import { createBatchReader } from '../../core/actions/watchServiceUpdate.ts'
+import { imageOf, rawSpec, type RawSpec } from '../../core/state/read/rawService.ts'
+import { getServiceData } from '../../core/state/records/mountsRecord.ts'
+import { labelsOf } from '../apps/index.ts'
+import type { StoredBackup } from '../backups/index.ts'
+import { mountsOf } from '../services/index.ts'
+import { readLiveSwarm, type LiveSwarm } from '../stacks/index.ts'
+import { checkServiceStep } from './checkServices.ts'
+import { createServiceSteps } from './createServices.ts'
+import { describePlan } from './describePlan.ts'
+import { mapSpec, pinSpec, placementOf, type NodeMapping } from './nodeMapping.ts'
+import { planData } from './planData.ts'
+import { isolateFailures, type RebuildSource } from './rebuildPlan.ts'
+import type { RebuildAction, RebuildContext, RebuildTools } from './rebuildTools.ts'
+import { restoreImageStep } from './restoreImages.ts'
+import { planObjects } from './restoreObjects.ts'
+import { planRules, restoreRevisions } from './restoreRecords.ts'
+import { listBackups, restoreVolumeStep } from './restoreVolumes.ts'
+import { resolveSecrets, type SecretValues } from './secretValues.ts'
+import { isTemporary, selectStack } from './selectDefinition.ts'
+
+interface Inventory {
+  readonly destination: string
+  readonly definition: ClusterDefinition
+  readonly backups: readonly StoredBackup[]
+  readonly live: LiveSwarm
+  /** The saved specs of the services that are absent, and of the services that exist. */
+  readonly pending: readonly RawSpec[]
+  readonly existing: readonly RawSpec[]
+  readonly secrets: SecretValues
+  readonly buildSecrets: ClusterDefinition['buildSecrets']
+}
+
+export async function readDefinitionSource(
+  scope: Exclude<RebuildScope, { kind: 'node' }>,
+  entered: RebuildAction['secrets'],
+  context: RebuildContext,
+): Promise<RebuildSource> {
+  const { engine, tools, signal } = context
+  const { destination } = scope
+  const whole = await tools.definitions.read({ destination, path: scope.copy }, signal)
+  const definition = scope.kind === 'stack' ? selectStack(whole, scope.stack) : whole
+  const [live, backups] = await Promise.all([
+    readLiveSwarm(engine, signal),
+    listBackups(destination, context),
+  ])
+  const specs = definition.services
+    .filter((each) => !isTemporary(each))
+    .map(({ spec }) => withoutCanaryWeight(rawSpec.parse(spec)))
+  const { pending = [], existing = [] } = Object.groupBy(specs, ({ Name }) =>
+    live.services.some(({ name }) => name === Name) ? 'existing' : 'pending',
+  )
+  const journaled = tools.rebuildJournal().readLogins()
+  const secrets = await resolveSecrets({ secrets: definition.secrets, specs, live, entered, journaled })
+  const missingSecrets = [...secrets.missing]
+  const buildSecrets = pending
+    .filter((spec) => isApp(labelsOf(spec)))
+    .map((spec) => {
+      const app = spec.Name
+      const values = {
+        ...definition.buildSecrets.find((each) => each.app === app)?.values,
+        ...tools.buildSecrets.get(app),
+      }
+      for (const name of readAppRecord(labelsOf(spec))?.buildSecrets ?? []) {
+        if (values[name]) continue
+        missingSecrets.push({ name: `${app}/${name}`, services: [app], isDatabasePassword: false })
+        values[name] = entered[`${app}/${name}`] ?? ''
+      }
+      return { app, values }
+    })
+  const inventory = { destination, definition, backups, live, pending, existing, secrets, buildSecrets }
+  return {
+    nodes: definition.nodes
+      .map((node) => ({
+        ...node,
+        data: definition.data.filter(({ nodeId }) => nodeId === node.id).map(({ name }) => name),
+      }))
+      .sort((a, b) => a.hostname.localeCompare(b.hostname)),
+    missingSecrets,
+    plan: async (mapping) => {
+      const plan = await planDefinition(inventory, mapping, context)
+      return { ...describePlan(plan, tools), risks: plan.data.risks, steps: createSteps(plan, tools) }
+    },
+  }
+}
+
+/** Canaries are not restored, so the app must get all requests. */
+function withoutCanaryWeight(spec: RawSpec): RawSpec {
+  const { [weightKey(spec.Name)]: _, ...Labels } = labelsOf(spec)
+  return isApp(Labels) ? { ...spec, Labels } : spec
+}
+
+async function planDefinition(inventory: Inventory, mapping: NodeMapping, context: RebuildContext) {
+  const { destination, definition, live, pending } = inventory
+  const { tools, signal } = context
+  const state = await tools.clusterState(signal)
+  const objects = planObjects({ ...inventory, state, mapping }, tools)
+  const data = await planData({ ...inventory, mapping }, context)
+  const services = pending.map((saved) => {
+    const mapped = mapSpec(saved, mapping)
+    const dataNodes = data.findDataNodes(saved.Name)
+    // If the spec does not define a share, the share's volume exists only on the nodes where it is recreated.
+    const { localVolumes } = getServiceData(mountsOf(saved))
+    const shareNodes = objects.volumes
+      .filter(({ name }) => localVolumes.includes(name))
+      .map(({ node }) => node)
+    const spec = pinSpec(mapped, dataNodes.length > 0 ? dataNodes : shareNodes, objects.nodes)
+    const archive = definition.images.find(({ image }) => image === imageOf(saved))?.archive ?? null
+    const nodes = eligibleNodes(objects.nodes.values(), placementOf(spec))
+    return {
+      name: saved.Name,
+      saved,
+      mapped,
+      spec,
+      dataNodes,
+      nodes,
+      archive: archive && { ...archive, destination },
+    }
+  })
+  // A stack that has services keeps its current files.
+  const stacks = definition.stacks.filter(
+    ({ name, revisions }) => revisions.length > 0 && !live.services.some(({ stack }) => stack === name),
+  )
+  const rules = planRules(definition, mapping, destination, tools)
+  return {
+    ...inventory,
+    ...rules,
+    swarmId: state.info?.swarmId ?? '',
+    mapping,
+    objects,
+    data,
+    services,
+    stacks,
+  }
+}
+
+export type DefinitionPlan = Awaited<ReturnType<typeof planDefinition>>
+
+function createSteps(plan: DefinitionPlan, tools: RebuildTools): Step[] {
+  const { definition, live, services, objects, data, secrets } = plan
+  const isolate = isolateFailures()
+  const specs = new Map(services.map(({ name, spec }) => [name, spec]))
+  const createStep = createServiceSteps({ definition, restores: data.restores }, specs, tools)
+  const read = createBatchReader()
+  const checkStep = (spec: RawSpec, isBlocking: boolean): Step => {
+    const name = spec.Name
+    const [node, ...others] = data.findDataNodes(name)
+    const restores = data.restores.filter(
+      (each) => others.length === 0 && each.node === node && each.services.includes(name),
+    )
+    return isolate(
+      [name],
+      checkServiceStep({ name, restores, logins: secrets.findChangedLogins(spec), isBlocking, read }, tools),
+    )
+  }
+  const recordsStep: Step = {
+    title: 'Restore stack files and rules',
+    async *run() {
+      yield { detail: '' }
+      for (const stack of plan.stacks)
+        await restoreRevisions(stack, { ...plan, specs: plan.pending }, tools.stacks)
+      for (const { app, values } of plan.buildSecrets) await tools.buildSecrets.save(app, values)
+      for (const rule of plan.rules) tools.rules.import({ rule, nextAt: null, runs: [] })
+      return {
+        state: 'done',
+        detail: `${pluralize(plan.stacks.length, 'stack')}, ${pluralize(plan.rules.length, 'rule')}`,
+      }
+    },
+  }
+  const { databases = [], others = [] } = Object.groupBy(services, ({ spec }) =>
+    databaseStorage(spec) === null ? 'others' : 'databases',
+  )
+  // An existing service with a new ID may come from an earlier run that did not get to check it.
+  const unchecked = plan.existing.filter(({ Name }) =>
+    definition.services.some(
+      ({ id, name }) => name === Name && !live.services.some((each) => each.id === id),
+    ),
+  )
+  return [
+    objects.step,
+    recordsStep,
+    ...objects.volumes.flatMap(({ name, step }) => {
+      const users = services.filter(({ spec }) => mountsOf(spec).some(({ Source }) => Source === name))
+      return users.length === 0
+        ? []
+        : [
+            isolate(
+              users.map((user) => user.name),
+              step,
+            ),
+          ]
+    }),
+    ...services
+      .filter(({ spec, archive }) => archive !== null || isApp(labelsOf(spec)))
+      .map((service) => isolate([service.name], restoreImageStep(service, specs, tools))),
+    ...data.restores.map((restore) => {
+      const database = specs.get(restore.backup.name)
+      const passwords = database === undefined ? [] : secrets.findChangedLogins(database)
+      return isolate(restore.services, restoreVolumeStep({ ...restore, passwords }, specs, tools))
+    }),
+    // Databases start first, because many apps exit if their database does not respond.
+    ...databases.map(({ name, mapped }) => isolate([name], createStep(mapped))),
+    ...databases.map(({ spec }) => checkStep(spec, true)),
+    ...others.map(({ name, mapped }) => isolate([name], createStep(mapped))),
+    ...[...others.map(({ spec }) => spec), ...unchecked].map((spec) => checkStep(spec, false)),
+  ]
+}

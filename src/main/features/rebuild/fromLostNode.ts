@@ -1,0 +1,314 @@
+// Plans the restore of a lost node. The swarm still has the services, so data backups are enough.
+import { isApp } from '../../../shared/apps/appRecord.ts'
+import { isInSwarmRegistry } from '../../../shared/apps/swarmRegistry.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { isUsable } from '../../../shared/model/backup.ts'
+import type { DataRisk } from '../../../shared/model/dataRisk.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { Service } from '../../../shared/model/service.ts'
+import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
+import { stableStringify } from '../../../shared/util/json.ts'
+import { consequence, formatList, pluralize } from '../../core/actions/consequence.ts'
+import type { Step } from '../../core/actions/steps.ts'
+import { createBatchReader } from '../../core/actions/watchServiceUpdate.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import { imageOf, readService, type RawSpec } from '../../core/state/read/rawService.ts'
+import { labelsOf } from '../apps/index.ts'
+import type { StoredBackup } from '../backups/index.ts'
+import { canonicalizeSpec, changeService } from '../services/index.ts'
+import { movedSpec } from '../storage/index.ts'
+import { checkServiceStep } from './checkServices.ts'
+import { constraintsOf, isNode, mapSpec, pinSpec } from './nodeMapping.ts'
+import {
+  describeList,
+  describePlacement,
+  isolateFailures,
+  type RebuildPlan,
+  type RebuildSource,
+} from './rebuildPlan.ts'
+import type { RebuildContext, RebuildTools } from './rebuildTools.ts'
+import { restoreImageStep } from './restoreImages.ts'
+import {
+  describeRestores,
+  listBackups,
+  readVolumeState,
+  restoreVolumeStep,
+  type VolumeRestore,
+} from './restoreVolumes.ts'
+
+interface Loss {
+  readonly lost: SwarmNode
+  readonly state: ClusterState
+  readonly services: readonly Service[]
+  /** The local volumes of the services, each with its newest usable backup from the lost node. */
+  readonly volumes: ReadonlyMap<string, StoredBackup | undefined>
+  /** Services that had data on the lost node but stay where they are. */
+  readonly skipped: readonly string[]
+  readonly unreachableDestinations: readonly string[]
+}
+
+type VolumeReplacement = VolumeRestore & { readonly from: string }
+
+/** Errors: `input.invalid` if the node is running, `engine.notFound` if nothing depends on it. */
+export async function readLostNodeSource(reference: string, context: RebuildContext): Promise<RebuildSource> {
+  const { tools, signal } = context
+  const state = await tools.clusterState(signal)
+  const destinations = tools.destinationNames()
+  const listings = await Promise.allSettled(destinations.map((name) => listBackups(name, context)))
+  const backups = listings
+    .flatMap((listing) => (listing.status === 'fulfilled' ? listing.value : []))
+    .filter((backup) => tools.copies.isOwn(backup) && isUsable(backup))
+    // A network share outlives the node that read it.
+    .filter(({ dataId }) => dataId?.startsWith('share:') !== true)
+    .sort((a, b) => b.createdAt.localeCompare(a.createdAt))
+  const findBackups = (volume: string, users: readonly Service[]): StoredBackup[] =>
+    backups.filter(({ kind, name }) =>
+      kind === 'volume'
+        ? name === volume
+        : users.some((user) => user.name === name && user.database?.mount?.source === volume),
+    )
+  const lost = findLostNode(reference, state, (service) =>
+    service.data.localVolumes.flatMap((volume) => findBackups(volume, [service])),
+  )
+  const hadData = (service: Service): boolean =>
+    service.data.localVolumes.some((volume) => findBackups(volume, [service])[0]?.node === lost.hostname)
+  const ready = [...state.nodes.values()].filter((node) => node.state === 'ready')
+  const isStranded = ({ constraints }: Service): boolean =>
+    !ready.some((node) => meetsConstraints(node, constraints))
+  const isAffected = (service: Service): boolean => {
+    const { mode, constraints, withoutData, data } = service
+    const wasAllowed = meetsConstraints(lost, constraints)
+    // The labels and ID of a removed node are unknown, so its backups identify its services.
+    if (isStranded(service)) return wasAllowed || (!state.nodes.has(lost.id) && hadData(service))
+    if (!wasAllowed || mode.kind !== 'replicated' || mode.replicas > 1 || data.localVolumes.length === 0)
+      return false
+    return withoutData.some(({ node }) => node === lost.id) || hadData(service)
+  }
+  const { affected: services = [], other = [] } = Object.groupBy(state.services.values(), (each) =>
+    isAffected(each) ? 'affected' : 'other',
+  )
+  if (services.length === 0)
+    throw new AppError('engine.notFound', `No service is waiting for ${lost.hostname} or its data.`, {
+      hint: 'To restore a single volume or database, use the Backups page.',
+    })
+  const volumes = new Map(
+    services.flatMap((service) =>
+      service.data.localVolumes.map((volume) => {
+        // The last backup can be from before a move to the lost node.
+        // Backups from other nodes do not count if the service may have started empty there.
+        const candidates = findBackups(volume, services)
+        const isOnlyCopy =
+          isStranded(service) && !other.some(({ data }) => data.localVolumes.includes(volume))
+        return [
+          volume,
+          candidates.find(({ node }) => node === lost.hostname) ?? (isOnlyCopy ? candidates[0] : undefined),
+        ] as const
+      }),
+    ),
+  )
+  const skipped = other
+    .filter(
+      (service) =>
+        meetsConstraints(lost, service.constraints) &&
+        service.data.localVolumes.some((volume) =>
+          findBackups(volume, [service]).some(({ node }) => node === lost.hostname),
+        ),
+    )
+    .map(({ name }) => name)
+  const unreachableDestinations = destinations.filter((_, index) => listings[index]?.status === 'rejected')
+  const loss = { lost, state, services, volumes, skipped, unreachableDestinations }
+  return {
+    nodes: [{ ...lost, data: [...volumes].map(([volume, backup]) => backup?.name ?? volume) }],
+    missingSecrets: [],
+    plan: ([pair]) => {
+      if (pair === undefined) throw new AppError('internal', 'The lost node has no replacement.')
+      return planReplacement(loss, pair.to, context)
+    },
+  }
+}
+
+/** Returns a placeholder if the node has been removed from the swarm. */
+function findLostNode(
+  reference: string,
+  { nodes, services }: ClusterState,
+  backupsOf: (service: Service) => StoredBackup[],
+): SwarmNode {
+  const matches = [...nodes.values()].filter((node) => isNode(node, reference))
+  const lost = matches.find(({ state }) => state !== 'ready')
+  if (lost !== undefined) return lost
+  const [template] = nodes.values()
+  if (matches.length === 0 && template !== undefined) {
+    const pinned = [...services.values()].filter(({ constraints }) =>
+      constraints.some((each) => each.replaceAll(' ', '') === `node.id==${reference}`),
+    )
+    const hostnames = new Set([...nodes.values()].map(({ hostname }) => hostname))
+    const hostname = pinned.flatMap(backupsOf).find(({ node }) => !hostnames.has(node))?.node ?? reference
+    const id = pinned.length > 0 ? reference : `removed-${reference}`
+    return { ...template, id, hostname, role: 'worker', state: 'down', labels: {}, engineLabels: {} }
+  }
+  throw new AppError('input.invalid', `${matches[0]?.hostname ?? reference} is still running.`, {
+    field: 'scope.node',
+    hint: 'Move its services with their data instead. A backup does not have their latest changes.',
+  })
+}
+
+async function planReplacement(loss: Loss, node: SwarmNode, context: RebuildContext): Promise<RebuildPlan> {
+  const { lost, state } = loss
+  const { engine, tools, signal } = context
+  const restores: VolumeReplacement[] = []
+  for (const [from, backup] of loss.volumes) {
+    if (backup === undefined) continue
+    const users = loss.services.filter(({ data }) => data.localVolumes.includes(from))
+    // A service that can already run on the node could mount the original name before the data is complete.
+    const isNameFree = !users.some(({ constraints }) => meetsConstraints(node, constraints))
+    const wasRenamed =
+      (await readVolumeState({ node, volume: `${from}-restored`, backup }, context)) === 'restored'
+    for (let attempt = isNameFree && !wasRenamed ? 0 : 1; ; attempt += 1) {
+      const volume = [from, `${from}-restored`][attempt] ?? `${from}-restored-${attempt}`
+      if (!['absent', 'restored'].includes(await readVolumeState({ node, volume, backup }, context))) continue
+      const stack = users[0]?.stack
+      const labels = backup.volume?.labels ?? (stack ? { 'com.docker.stack.namespace': stack } : {})
+      restores.push({ from, backup, node, volume, labels, services: users.map(({ name }) => name) })
+      break
+    }
+  }
+  const nodes = new Map(state.nodes).set(lost.id, lost)
+  const moves = await Promise.all(
+    loss.services
+      .toSorted((a, b) => Number(b.database !== undefined) - Number(a.database !== undefined))
+      .map(async ({ id, name }) => {
+        const { Spec: before } = await readService(engine, id, signal)
+        const own = restores.filter(({ services }) => services.includes(name))
+        const after = own.reduce(
+          (spec, { from, volume }) =>
+            movedSpec(spec, { from, to: { name: volume, driver: 'local', options: {}, labels: {} } }),
+          pinSpec(mapSpec(before, [{ from: lost, to: node }]), [node], nodes),
+        )
+        return { id, name, before, after, restores: own }
+      }),
+  )
+  const isolate = isolateFailures()
+  const specs = new Map(moves.map(({ name, after }) => [name, after]))
+  const read = createBatchReader()
+  return {
+    title: `Restore everything from ${lost.hostname}?`,
+    intro: `Restores the newest backups from ${lost.hostname} on ${node.hostname}, then starts the services there.`,
+    result: `Restored ${pluralize(moves.length, 'service')} and ${pluralize(restores.length, 'volume')} on ${node.hostname}`,
+    risks: loss.services.flatMap((service) => findRisks(service, loss, node)),
+    consequences: [
+      ...describeList(
+        'ok',
+        `Services that move to ${node.hostname}`,
+        [...specs.keys()],
+        'Stack files and backup rules in Swarmdeck are updated.',
+      ),
+      ...describeRestores(restores, tools),
+      consequence(
+        'warn',
+        'Changes made after the backups are not restored.',
+        `If ${lost.hostname} returns, its volumes still have them.`,
+      ),
+      ...describeList(
+        'warn',
+        'Destinations that cannot be read',
+        loss.unreachableDestinations,
+        'They may have newer backups.',
+      ),
+      ...describeList(
+        'warn',
+        'Services with data on other nodes do not change',
+        loss.skipped,
+        `Their backups from ${lost.hostname} are on the Backups page.`,
+      ),
+      ...moves.flatMap(({ before, after }) => describePlacement(before, after)),
+    ],
+    steps: [
+      ...moves
+        .filter(
+          ({ after }) =>
+            isApp(labelsOf(after)) &&
+            (isInSwarmRegistry(imageOf(after)) || !meetsConstraints(node, constraintsOf(after))),
+        )
+        .map(({ name, after }) =>
+          isolate([name], restoreImageStep({ spec: after, archive: null, nodes: [] }, specs, tools)),
+        ),
+      ...restores.map((restore) => isolate(restore.services, restoreVolumeStep(restore, specs, tools))),
+      ...moves.map((move) => isolate([move.name], moveStep(move, specs, tools))),
+      ...moves.map((move) =>
+        isolate([move.name], checkServiceStep({ ...move, logins: [], isBlocking: false, read }, tools)),
+      ),
+    ],
+  }
+}
+
+function findRisks(
+  { name, data, constraints }: Service,
+  { state, volumes }: Loss,
+  node: SwarmNode,
+): DataRisk[] {
+  const risks: DataRisk[] = []
+  const unsaved = [
+    ...data.localVolumes.filter((volume) => volumes.get(volume) === undefined),
+    ...data.hostPaths,
+  ]
+  if (unsaved.length > 0)
+    risks.push({
+      service: name,
+      volumes: unsaved,
+      text: `${name} starts on ${node.hostname} without the data in ${formatList(unsaved)}.`,
+      detail: 'This data has no usable backup from the lost node.',
+    })
+  if ([...state.nodes.values()].some((each) => each.state === 'ready' && meetsConstraints(each, constraints)))
+    risks.push({
+      service: name,
+      volumes: data.localVolumes,
+      text: `${name} may have written data on another node since the backup.`,
+      detail: 'That data stays in its current volumes, but the service no longer uses them.',
+    })
+  return risks
+}
+
+/** Changes all mounts and constraints in one update, so that the service never starts with only part of its data. */
+const moveStep = (
+  {
+    id,
+    before,
+    restores,
+  }: { readonly id: string; readonly before: RawSpec; readonly restores: readonly VolumeReplacement[] },
+  specs: ReadonlyMap<string, RawSpec>,
+  tools: RebuildTools,
+): Step => ({
+  title: `Move ${before.Name}`,
+  async *run(steps, signal) {
+    yield { detail: '' }
+    const engine = await steps.engine(signal)
+    const after = specs.get(before.Name) ?? before
+    const saveFile = await tools.stackFile.prepareWrite(
+      { engine, tools, signal },
+      { service: id, stackFile: true },
+      () => after,
+    )
+    const serialize = (spec: RawSpec): string => stableStringify(canonicalizeSpec(spec, new Map()))
+    const apply = ({ Spec }: { readonly Spec: RawSpec }): RawSpec => {
+      if (serialize(Spec) === serialize(before)) return after
+      throw new AppError('engine.conflict', `${before.Name} was changed during the restore.`)
+    }
+    await changeService(engine, id, { apply }, signal)
+    const { warnings, onEnd } = await saveFile([before, after])
+    onEnd?.('converged', `Moved ${before.Name} away from a lost node`)
+    const { nodes, services } = steps.state()
+    for (const { from, volume, node } of restores) {
+      const isUnique = [...nodes.values()].filter(({ hostname }) => hostname === node.hostname).length === 1
+      const isOldInUse = [...services.values()].some(
+        ({ name, data }) => !specs.has(name) && data.localVolumes.includes(from),
+      )
+      tools.followMove({
+        from,
+        to: volume,
+        nodes: [{ ...node, reference: isUnique ? node.hostname : node.id }],
+        isOldInUse,
+      })
+    }
+    return { state: 'done', detail: warnings.join(' ') }
+  },
+})

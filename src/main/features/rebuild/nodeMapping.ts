@@ -1,0 +1,141 @@
+// Chooses a replacement for each old node, and rewrites references to old nodes.
+import { imageLabelPrefix, readAppRecord, toAppRecordLabel } from '../../../shared/apps/appRecord.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import { eligibleNodes, labelKeyOf, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
+import type { RawSpec } from '../../core/state/read/rawService.ts'
+import { labelsOf } from '../apps/index.ts'
+import { pinConstraints } from '../backups/index.ts'
+
+export type OldNode = Pick<SwarmNode, 'id' | 'hostname' | 'role' | 'architecture' | 'labels'>
+export type NodeMapping = ReadonlyArray<{ readonly from: OldNode; readonly to: SwarmNode }>
+type Choices = Readonly<Record<string, string>>
+
+/**
+ * Prefers the same node, then the same hostname, then the least used node with the same architecture and role.
+ * Returns an empty mapping if no node accepts tasks.
+ * @param earlier the mapping of an unfinished restore
+ */
+export function proposeMapping(
+  old: readonly OldNode[],
+  nodes: Iterable<SwarmNode>,
+  earlier: Choices,
+): NodeMapping {
+  const available = eligibleNodes(nodes, []).sort((a, b) => a.hostname.localeCompare(b.hostname))
+  const chosen = old.map(
+    (from) =>
+      available.find(({ id }) => id === earlier[from.id]) ??
+      available.find(({ id }) => id === from.id) ??
+      available.find(({ hostname }) => hostname === from.hostname),
+  )
+  return old.flatMap((from, index) => {
+    const countUses = (node: SwarmNode): number => chosen.filter((each) => each === node).length
+    const to = (chosen[index] ??= available.toSorted(
+      (a, b) =>
+        Number(b.architecture === from.architecture) - Number(a.architecture === from.architecture) ||
+        Number(b.role === from.role) - Number(a.role === from.role) ||
+        countUses(a) - countUses(b),
+    )[0])
+    return to === undefined ? [] : [{ from, to }]
+  })
+}
+
+/** Applies the user's choices to the proposal. Errors: `input.invalid`. */
+export function applyChoices(
+  proposed: NodeMapping,
+  choices: Choices,
+  nodes: Iterable<SwarmNode>,
+): NodeMapping {
+  const available = eligibleNodes(nodes, [])
+  const createError = (message: string, hint: string) =>
+    new AppError('input.invalid', message, { field: 'nodes', hint })
+  if (available.length === 0)
+    throw createError('No node is ready and active.', 'Add or activate a node first.')
+  const unknown = Object.keys(choices).find((key) => !proposed.some(({ from }) => isNode(from, key)))
+  if (unknown !== undefined)
+    throw createError(
+      `${unknown} is not one of the nodes to replace.`,
+      'Use the ID or hostname of an old node.',
+    )
+  return proposed.map(({ from, to }) => {
+    const choice = choices[from.id] ?? choices[from.hostname] ?? to.id
+    const [match, other] = available.filter((node) => isNode(node, choice))
+    if (match !== undefined && other === undefined) return { from, to: match }
+    throw createError(
+      `${choice} cannot replace ${from.hostname}.`,
+      'Choose one ready, active node, by its ID or a unique hostname.',
+    )
+  })
+}
+
+export const isNode = ({ id, hostname }: Pick<OldNode, 'id' | 'hostname'>, reference: string): boolean =>
+  reference === id || reference.toLowerCase() === hostname.toLowerCase()
+
+/** Replaces an old ID with the new ID, and an old hostname with the new hostname. */
+export function mapReference(reference: string, mapping: NodeMapping): string {
+  const match = mapping.find(({ from }) => isNode(from, reference))
+  if (match === undefined) return reference
+  return reference === match.from.id ? match.to.id : match.to.hostname
+}
+
+/** Maps every constraint in the text, including the default in `node.hostname==${NODE:-old}`. */
+export const mapConstraints = (text: string, mapping: NodeMapping): string =>
+  text.replaceAll(
+    /(\bnode\.(?:id|hostname)\s*[=!]=\s*(?:\$\{\w+:?-)?)([\w.-]+)/gi,
+    (_, prefix: string, reference: string) => prefix + mapReference(reference, mapping),
+  )
+
+const isImageConstraint = (constraint: string): boolean =>
+  labelKeyOf(constraint)?.startsWith(imageLabelPrefix) === true
+
+export const constraintsOf = (spec: RawSpec): string[] => spec.TaskTemplate.Placement?.Constraints ?? []
+/** Omits the constraint that keeps an app on the nodes with its image, because the restore delivers that image. */
+export const placementOf = (spec: RawSpec): string[] =>
+  constraintsOf(spec).filter((each) => !isImageConstraint(each))
+
+const withConstraints = (spec: RawSpec, Constraints: string[]): RawSpec =>
+  Constraints.join() === constraintsOf(spec).join()
+    ? spec
+    : {
+        ...spec,
+        TaskTemplate: { ...spec.TaskTemplate, Placement: { ...spec.TaskTemplate.Placement, Constraints } },
+      }
+
+export function mapSpec(spec: RawSpec, mapping: NodeMapping): RawSpec {
+  const mapped = withConstraints(
+    spec,
+    constraintsOf(spec).map((each) => mapConstraints(each, mapping)),
+  )
+  const app = readAppRecord(labelsOf(spec))
+  if (app === null) return mapped
+  const record = {
+    ...app,
+    buildOn: mapReference(app.buildOn, mapping),
+    pinnedTo: mapReference(app.pinnedTo, mapping),
+  }
+  return { ...mapped, Labels: { ...labelsOf(spec), ...toAppRecordLabel(record) } }
+}
+
+/** Restricts a service to the nodes with its data. Constraints have no “or”, so several nodes need exclusions. */
+export function pinSpec(
+  spec: RawSpec,
+  dataNodes: readonly SwarmNode[],
+  nodes: ReadonlyMap<string, SwarmNode>,
+): RawSpec {
+  const [first] = dataNodes
+  if (first === undefined) return spec
+  if (
+    (spec.Mode.Global ?? spec.Mode.GlobalJob) &&
+    dataNodes.some((node) => meetsConstraints(node, placementOf(spec)))
+  )
+    return spec
+  if (dataNodes.every(({ id }) => id === first.id))
+    return withConstraints(spec, [
+      ...pinConstraints(first, placementOf(spec), { nodes }),
+      ...constraintsOf(spec).filter(isImageConstraint),
+    ])
+  const others = eligibleNodes(nodes.values(), placementOf(spec)).filter(
+    ({ id }) => !dataNodes.some((node) => node.id === id),
+  )
+  return withConstraints(spec, [...constraintsOf(spec), ...others.map(({ id }) => `node.id!=${id}`)])
+}

@@ -1,0 +1,148 @@
+// Decides which backup goes into which volume when services are recreated from a cluster definition.
+import { AppError } from '../../../shared/errors.ts'
+import { isUsable } from '../../../shared/model/backup.ts'
+import type { ClusterDefinition } from '../../../shared/model/clusterDefinition.ts'
+import type { DataRisk } from '../../../shared/model/dataRisk.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import { volumeKind } from '../../../shared/storage/shareOptions.ts'
+import { shellLine } from '../../../shared/text/shellQuote.ts'
+import type { RawSpec } from '../../core/state/read/rawService.ts'
+import { getServiceData } from '../../core/state/records/mountsRecord.ts'
+import type { StoredBackup } from '../backups/index.ts'
+import { mountsOf } from '../services/index.ts'
+import type { NodeMapping } from './nodeMapping.ts'
+import { describeList, formatTime } from './rebuildPlan.ts'
+import type { RebuildContext } from './rebuildTools.ts'
+import { readVolumeState, type VolumeRestore } from './restoreVolumes.ts'
+
+interface DataInput {
+  readonly definition: ClusterDefinition
+  readonly backups: readonly StoredBackup[]
+  /** The services that do not exist yet. */
+  readonly pending: readonly RawSpec[]
+  readonly mapping: NodeMapping
+}
+
+/** Errors: `engine.conflict` if an interrupted restore left an incomplete volume. */
+export async function planData(
+  { definition, backups, pending, mapping }: DataInput,
+  context: RebuildContext,
+) {
+  const restores: VolumeRestore[] = []
+  const risks: DataRisk[] = []
+  const locations: Array<{
+    readonly services: readonly string[]
+    readonly oldNodeId: string
+    readonly node: SwarmNode
+  }> = []
+  const shares: string[] = []
+  const outdated: string[] = []
+  const ranOn = (name: string, nodeId: string | null): boolean =>
+    definition.services.some((each) => each.name === name && each.nodeIds.includes(nodeId ?? ''))
+  for (const { dataId, name, volume, ...item } of definition.data) {
+    const services = pending
+      .filter(
+        (spec) => item.services.includes(spec.Name) || mountsOf(spec).some(({ Source }) => Source === volume),
+      )
+      .map(({ Name }) => Name)
+    if (services.length === 0 && item.services.length > 0) continue
+    const addRisk = (text: string, detail: string): void =>
+      void risks.push({
+        service: services[0] ?? name,
+        volumes: volume === null ? [] : [volume],
+        text,
+        detail,
+      })
+    const series = backups.filter(
+      (each) => each.swarmId === definition.swarmId && each.dataId === dataId && isUsable(each),
+    )
+    const named = backups.find((each) => each.path === item.backup && isUsable(each))
+    const backup = named ?? series.find(({ createdAt }) => createdAt <= definition.createdAt) ?? series.at(-1)
+    const pair =
+      mapping.find(({ from }) => from.id === item.nodeId) ??
+      mapping.find(({ from }) => from.hostname === backup?.node) ??
+      mapping[0]
+    if (pair === undefined) throw new AppError('backup.damaged', 'The cluster definition lists no nodes.')
+    const { from, to: node } = pair
+    const saved = definition.volumes.find((each) => each.name === volume && each.nodeId === from.id)
+    const kind = saved === undefined ? 'local' : volumeKind(saved.driver, saved.options)
+    if (kind === 'nfs' || kind === 'cifs') {
+      shares.push(name)
+      continue
+    }
+    locations.push({ services, oldNodeId: from.id, node })
+    if (volume === null || kind !== 'local') {
+      addRisk(
+        `The data of ${name} is not restored, because it was not in a plain local volume.`,
+        'Restore its backup into a new volume afterward.',
+      )
+      continue
+    }
+    const state = await readVolumeState({ node, volume, backup }, context)
+    if (state === 'incomplete')
+      throw new AppError(
+        'engine.conflict',
+        `An interrupted restore left ${volume} on ${node.hostname} incomplete.`,
+        {
+          hint: `Run this on ${node.hostname}, then restore again: ${shellLine(['docker', 'volume', 'rm', volume])}`,
+        },
+      )
+    if (state === 'foreign')
+      addRisk(
+        `${node.hostname} already has a volume ${volume}, so the backup is not loaded.`,
+        'Services start with the current contents of that volume. To use the backup, remove the volume or choose another node.',
+      )
+    else if (backup === undefined)
+      addRisk(
+        `${name} has no usable backup and starts empty.`,
+        'Choose another backup if the data is needed.',
+      )
+    else if (restores.some((each) => each.node.id === node.id && each.volume === volume))
+      addRisk(
+        `${volume} from ${from.hostname} is not restored, because ${node.hostname} gets another volume with that name.`,
+        'Choose a different replacement for each node that had this volume.',
+      )
+    else {
+      restores.push({ backup, node, volume, services, labels: saved?.labels ?? backup.volume?.labels ?? {} })
+      if (named === undefined && state === 'absent')
+        addRisk(
+          `The matching backup of ${name} is missing or damaged.`,
+          `The backup from ${formatTime(backup.createdAt)} is restored instead.`,
+        )
+      else if (series.some(({ createdAt }) => createdAt > backup.createdAt)) outdated.push(name)
+    }
+  }
+  const unsaved = pending
+    .flatMap((spec) => getServiceData(mountsOf(spec)).localVolumes)
+    .filter((name) => !definition.data.some(({ volume }) => volume === name))
+  return {
+    restores,
+    risks,
+    /** Prefers the nodes on which the service ran, because other nodes can have stale volumes with the same name. */
+    findDataNodes: (service: string): SwarmNode[] => {
+      const all = locations.filter(({ services }) => services.includes(service))
+      const used = all.filter(({ oldNodeId }) => ranOn(service, oldNodeId))
+      return [...new Set((used.length > 0 ? used : all).map(({ node }) => node))]
+    },
+    notes: [
+      ...describeList(
+        'warn',
+        'Network shares are mounted with their current contents',
+        shares,
+        'If a share was lost too, restore its backup in place afterward.',
+      ),
+      ...describeList(
+        'warn',
+        'Volumes that are not in the backup',
+        [...new Set(unsaved)],
+        'They start empty unless the node already has them.',
+      ),
+      ...describeList(
+        'warn',
+        'Data with a newer backup',
+        outdated,
+        'This restore uses the backups that were made with the cluster definition.',
+      ),
+    ],
+  }
+}

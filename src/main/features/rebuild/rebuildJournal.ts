@@ -1,0 +1,47 @@
+// Stores the progress that cannot be read from the swarm, so that an unfinished restore can continue.
+import { z } from 'zod'
+import type { Core } from '../../core/core.ts'
+import { storedDocument } from '../../core/store/database.ts'
+import { owners } from '../../core/store/secrets.ts'
+
+const strings = z.record(z.string(), z.string())
+const progressSchema = z.object({
+  /** New node IDs by old node ID. */
+  nodes: strings,
+  /** Keyed by `NODE_ID/VOLUME`. `id` is also a label of the volume, and `backup` is the backup's checksum. */
+  volumes: z.record(z.string(), z.object({ id: z.string(), backup: z.string(), isComplete: z.boolean() })),
+})
+type Progress = z.infer<typeof progressSchema>
+
+export function createRebuildJournal({ database, secrets }: Core['store'], connectionId: string) {
+  const document = storedDocument(database, `rebuild ${connectionId}`, progressSchema)
+  const owner = owners.rebuild(connectionId)
+  const read = (): Progress => document.read() ?? { nodes: {}, volumes: {} }
+  const readLogins = () => strings.parse(JSON.parse(secrets.get(owner) ?? '{}'))
+  return {
+    read,
+    record: ({ nodes, volumes }: Partial<Progress>): void => {
+      const before = read()
+      document.write({ nodes: { ...before.nodes, ...nodes }, volumes: { ...before.volumes, ...volumes } })
+    },
+    forgetVolume: (key: string): void => {
+      const {
+        nodes,
+        volumes: { [key]: _, ...volumes },
+      } = read()
+      document.write({ nodes, volumes })
+    },
+    /** The values of the database secrets that the restore created, by secret ID. Docker never returns them. */
+    readLogins,
+    saveLogin: (secretId: string, value: string) =>
+      secrets.save(owner, 0, JSON.stringify({ ...readLogins(), [secretId]: value })),
+    /** Incomplete volumes stay in the journal, so that no later restore starts a service on them. */
+    finish: (): void => {
+      const incomplete = Object.entries(read().volumes).filter(([, { isComplete }]) => !isComplete)
+      document.write({ nodes: {}, volumes: Object.fromEntries(incomplete) })
+      secrets.forgetAll(owner)
+    },
+  }
+}
+
+export type RebuildJournal = ReturnType<typeof createRebuildJournal>

@@ -1,0 +1,68 @@
+// The plan that every scope produces, and the helpers that build its steps and preview.
+import type { RebuildProposal } from '../../../shared/contract/rebuild.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { DataRisk } from '../../../shared/model/dataRisk.ts'
+import type { Consequence } from '../../../shared/model/operation.ts'
+import { consequence, formatList } from '../../core/actions/consequence.ts'
+import type { Step } from '../../core/actions/steps.ts'
+import { toAppError } from '../../core/docker/toAppError.ts'
+import type { RawSpec } from '../../core/state/read/rawService.ts'
+import { placementOf, type NodeMapping, type OldNode } from './nodeMapping.ts'
+
+/** The result of reading a scope, before the user has confirmed the node mapping. */
+export interface RebuildSource {
+  readonly nodes: ReadonlyArray<OldNode & { readonly data: string[] }>
+  readonly missingSecrets: RebuildProposal['secrets']
+  plan(mapping: NodeMapping): Promise<RebuildPlan>
+}
+
+export interface RebuildPlan {
+  readonly title: string
+  readonly intro: string
+  readonly consequences: readonly Consequence[]
+  readonly risks: DataRisk[]
+  readonly steps: readonly Step[]
+  /** The result if every step succeeds. */
+  readonly result: string
+}
+
+/**
+ * Returns a wrapper for steps that concern only some services. After such a step fails, the later steps of those
+ * services are skipped, all other services are restored, and the operation fails at the end.
+ */
+export function isolateFailures(): (services: readonly string[], step: Step) => Step {
+  const failed = new Set<string>()
+  return (services, step) => ({
+    ...step,
+    async *run(tools, signal) {
+      if (services.length > 0 && services.every((name) => failed.has(name)))
+        return { state: 'skipped', detail: `An earlier step for ${formatList(services)} failed` }
+      try {
+        return yield* step.run(tools, signal)
+      } catch (thrown) {
+        if (signal.aborted) return { state: 'stopped' }
+        for (const name of services) failed.add(name)
+        const error = thrown instanceof AppError ? thrown : toAppError(thrown, 'The restore')
+        return { state: 'failed', detail: error.message, error }
+      }
+    },
+  })
+}
+
+/** Returns no consequence for an empty list. */
+export const describeList = (
+  tone: Consequence['tone'],
+  label: string,
+  names: readonly string[],
+  detail = '',
+): Consequence[] =>
+  names.length === 0 ? [] : [consequence(tone, `${label}: ${formatList(names, 12)}.`, detail)]
+
+export function describePlacement(before: RawSpec, after: RawSpec): Consequence[] {
+  const [from, to] = [before, after].map((spec) => placementOf(spec).join(', ') || 'none')
+  return from === to
+    ? []
+    : [consequence('busy', `The constraints of ${after.Name} change.`, `From ${from} to ${to}.`)]
+}
+
+export const formatTime = (iso: string): string => `${iso.slice(0, 16).replace('T', ' ')} UTC`

@@ -1,0 +1,88 @@
+// Restores the images that no registry has.
+import { Readable } from 'node:stream'
+import { text } from 'node:stream/consumers'
+import { readAppRecord } from '../../../shared/apps/appRecord.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { SavedImage } from '../../../shared/model/clusterDefinition.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import { getPath, textOf } from '../../../shared/util/json.ts'
+import { PULL_ALLOWANCE_MS } from '../../core/actions/timeouts.ts'
+import type { Step } from '../../core/actions/steps.ts'
+import { engineRequest } from '../../core/docker/engineRequest.ts'
+import { tryParseJson } from '../../core/platform/tryParseJson.ts'
+import { imageOf, type RawSpec } from '../../core/state/read/rawService.ts'
+import { labelsOf, restoreAppImage, withContainer } from '../apps/index.ts'
+import type { RebuildTools } from './rebuildTools.ts'
+
+type Archive = NonNullable<SavedImage['archive']> & { readonly destination: string }
+
+interface ImageRestore {
+  readonly spec: RawSpec
+  readonly archive: Archive | null
+  /** The nodes that can run the service. */
+  readonly nodes: readonly SwarmNode[]
+}
+
+/** Stores the spec with the restored image in `specs`. */
+export const restoreImageStep = (
+  { spec, archive, nodes }: ImageRestore,
+  specs: Map<string, RawSpec>,
+  tools: RebuildTools,
+): Step => ({
+  title: `Restore the image of ${spec.Name}`,
+  async *run(steps, signal) {
+    const loadArchive =
+      archive && ((node: SwarmNode, tag: string) => loadImage(archive, node, tag, tools, signal))
+    const record = readAppRecord(labelsOf(spec))
+    if (record !== null) {
+      specs.set(spec.Name, yield* restoreAppImage({ spec, record, loadArchive }, tools, steps, signal))
+      return { state: 'done', detail: '' }
+    }
+    // A loaded image has no digest.
+    const [tag = ''] = imageOf(spec).split('@')
+    for (const node of nodes) {
+      yield { detail: `Loading the image on ${node.hostname}` }
+      await loadArchive?.(node, tag)
+    }
+    specs.set(spec.Name, withContainer(spec, { Image: tag }))
+    return { state: 'done', detail: '' }
+  },
+})
+
+async function loadImage(
+  { destination, path, imageId }: Archive,
+  node: SwarmNode,
+  tag: string,
+  tools: RebuildTools,
+  stop: AbortSignal,
+): Promise<void> {
+  const failed = new AbortController()
+  const signal = AbortSignal.any([stop, failed.signal, AbortSignal.timeout(PULL_ALLOWANCE_MS)])
+  const engine = await (await tools.nodeHost(node.id, signal)).engine(signal)
+  const body = Readable.from(tools.definitions.readImage(destination, path, signal))
+  body.once('error', (error) => failed.abort(error))
+  let output: string
+  try {
+    output = await text(await engine.docker.loadImage(body, { quiet: true, abortSignal: signal }))
+  } catch (error) {
+    failed.signal.throwIfAborted()
+    throw error
+  } finally {
+    body.destroy()
+  }
+  // Docker reports a failed load in the body of a successful response.
+  const reason = output
+    .split('\n')
+    .map((line) => textOf(getPath(tryParseJson(line), 'error')))
+    .find(Boolean)
+  if (reason !== undefined)
+    throw new AppError('engine.failed', `${node.hostname} could not load ${tag}: ${reason}.`)
+  if (tag.startsWith('sha256:')) return
+  // The ID depends on the node's image store.
+  const id = /Loaded image ID: (sha256:\w+)/.exec(output)?.[1] ?? imageId
+  await engineRequest(
+    engine,
+    { method: 'POST', path: `/images/${id}/tag`, query: { repo: tag }, about: `image ${tag}` },
+    signal,
+  )
+}

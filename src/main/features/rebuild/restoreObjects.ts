@@ -1,0 +1,172 @@
+// Recreates node labels, networks, configs, secrets and volumes with driver options. Existing objects never change.
+import { BlockList, isIPv6 } from 'node:net'
+import { imageLabelPrefix } from '../../../shared/apps/appRecord.ts'
+import type { ClusterDefinition, SavedObject } from '../../../shared/model/clusterDefinition.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import { volumeKind } from '../../../shared/storage/shareOptions.ts'
+import { labelKeyOf } from '../../../shared/swarm/constraintMatch.ts'
+import { getPath, listOf, recordOf, textOf, withPath, type Json } from '../../../shared/util/json.ts'
+import type { Step } from '../../core/actions/steps.ts'
+import { engineRequest } from '../../core/docker/engineRequest.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import { changeNode } from '../nodes/index.ts'
+import { createNetwork, type LiveSwarm } from '../stacks/index.ts'
+import { createVolume } from '../storage/index.ts'
+import type { NodeMapping } from './nodeMapping.ts'
+import { describeList } from './rebuildPlan.ts'
+import type { RebuildTools } from './rebuildTools.ts'
+import type { SecretValues } from './secretValues.ts'
+
+interface ObjectsInput {
+  readonly definition: ClusterDefinition
+  readonly live: LiveSwarm
+  readonly state: ClusterState
+  readonly mapping: NodeMapping
+  readonly secrets: SecretValues
+}
+
+const namesOf = (objects: ReadonlyArray<{ readonly name: string }>): string[] =>
+  objects.map(({ name }) => name)
+
+export function planObjects(input: ObjectsInput, tools: RebuildTools) {
+  const { definition, live, state, mapping, secrets } = input
+  const findAbsent = (kind: 'networks' | 'configs' | 'secrets'): SavedObject[] =>
+    definition[kind].filter((saved) => !live[kind].some(({ name }) => name === saved.name))
+  const usedSubnets = live.networks.flatMap(({ subnets }) => subnets)
+  const hasConflict = ({ spec }: SavedObject): boolean =>
+    listOf(getPath(spec, 'IPAM', 'Config')).some((each) =>
+      usedSubnets.some((used) => overlaps(used, textOf(getPath(each, 'Subnet')))),
+    )
+  // Networks that keep their subnets come first, so that Docker does not assign those subnets to the others.
+  const networks = findAbsent('networks')
+    .filter(({ name, spec }) => spec['Ingress'] !== true && name !== 'host' && name !== 'bridge')
+    .sort((a, b) => Number(hasConflict(a)) - Number(hasConflict(b)))
+  const configs = findAbsent('configs')
+  const { known = [], unknown = [] } = Object.groupBy(findAbsent('secrets'), ({ name, spec }) =>
+    secrets.values.has(name) || spec['Driver'] || namesOf(secrets.missing).includes(name)
+      ? 'known'
+      : 'unknown',
+  )
+  const reused = (['configs', 'secrets'] as const).flatMap((kind) =>
+    namesOf(
+      live[kind].filter(({ id, name }) =>
+        definition[kind].some((saved) => saved.name === name && saved.id !== id),
+      ),
+    ),
+  )
+  const labels = planLabels(input)
+  const step: Step = {
+    title: 'Restore node labels, networks, configs and secrets',
+    async *run(steps, signal) {
+      const engine = await steps.engine(signal)
+      const create = (kind: string, name: string, body: Json) =>
+        engineRequest(
+          engine,
+          { method: 'POST', path: `/${kind}s/create`, body, about: `${kind} ${name}` },
+          signal,
+        )
+      await tools.adoptCredentials(definition)
+      for (const [id, added] of labels)
+        await changeNode(
+          engine,
+          id,
+          ({ Spec }) => ({ ...Spec, Labels: { ...added, ...Spec.Labels } }),
+          signal,
+        )
+      for (const network of networks) {
+        const { name, spec, stack } = network
+        yield { detail: `Creating network ${name}` }
+        const { 'com.docker.network.driver.overlay.vxlanid_list': _, ...Options } = recordOf(spec['Options'])
+        const body = { ...(hasConflict(network) ? withPath(spec, ['IPAM', 'Config'], []) : spec), Options }
+        await createNetwork(engine, { name, body }, stack ?? '', signal)
+      }
+      yield { detail: 'Creating configs and secrets' }
+      for (const { name, spec } of configs) await create('config', name, spec)
+      for (const { name, spec } of known) {
+        const Data = secrets.values.get(name)
+        const id = textOf(getPath(await create('secret', name, { ...spec, Data }), 'ID'))
+        if (Data !== undefined && secrets.loginSecrets.has(name))
+          await tools.rebuildJournal().saveLogin(id, Data)
+      }
+      return { state: 'done', detail: '' }
+    },
+  }
+  const nodes = new Map<string, SwarmNode>(
+    [...state.nodes].map(([id, node]) => [id, { ...node, labels: { ...labels.get(id), ...node.labels } }]),
+  )
+  // A service can name such a volume without its options. Docker would then create an empty local volume.
+  const volumes = definition.volumes
+    .filter(({ driver, options }) => volumeKind(driver, options) !== 'local')
+    .flatMap((volume) =>
+      mapping.filter(({ from }) => from.id === volume.nodeId).map(({ to }) => ({ volume, node: to })),
+    )
+    .map(({ volume, node }) => ({
+      name: volume.name,
+      node,
+      step: {
+        title: `Create volume ${volume.name} on ${node.hostname}`,
+        async *run(_, signal) {
+          yield { detail: '' }
+          await createVolume(await (await tools.nodeHost(node.id, signal)).engine(signal), volume, signal)
+          return { state: 'done', detail: '' }
+        },
+      } satisfies Step,
+    }))
+  const labelNames = [...labels].flatMap(([id, added]) =>
+    Object.keys(added).map((key) => `${key} on ${nodes.get(id)?.hostname ?? id}`),
+  )
+  const notes = [
+    ...describeList('ok', 'Node labels', labelNames),
+    ...describeList('ok', 'Networks', namesOf(networks)),
+    ...describeList('ok', 'Configs', namesOf(configs)),
+    ...describeList('ok', 'Secrets', namesOf(known)),
+    ...describeList(
+      'ok',
+      'Credentials',
+      [...definition.registries, ...definition.gitServers].map(({ server }) => server),
+      'Credentials that are already saved do not change.',
+    ),
+    ...describeList(
+      'warn',
+      'Networks that get a new subnet',
+      namesOf(networks.filter(hasConflict)),
+      'Their subnets are in use in this cluster.',
+    ),
+    ...describeList(
+      'warn',
+      'Existing secrets and configs keep their values',
+      reused,
+      'If the restore asks for one of them, enter its current value.',
+    ),
+    ...describeList('warn', 'Unused secrets without a saved value are skipped', namesOf(unknown)),
+  ]
+  return { step, volumes, nodes, notes }
+}
+
+/** Returns the labels to add, by node ID. A stack gets only the labels that its placement uses. */
+function planLabels({ definition, state, mapping }: ObjectsInput): Map<string, Record<string, string>> {
+  const placements = JSON.stringify(
+    definition.services.map(({ spec }) => getPath(spec, 'TaskTemplate', 'Placement')),
+  )
+  // Adding a label that an existing service depends on could move that service away from its data.
+  const reserved = new Set(
+    [...state.services.values()].flatMap(({ constraints }) => constraints.map(labelKeyOf)),
+  )
+  const labels = new Map<string, Record<string, string>>()
+  for (const { from, to } of mapping)
+    for (const [key, value] of Object.entries(from.labels)) {
+      if (key.startsWith(imageLabelPrefix) || reserved.has(key) || Object.hasOwn(to.labels, key)) continue
+      if (definition.stack === null || placements.includes(`node.labels.${key}`))
+        labels.set(to.id, { [key]: value, ...labels.get(to.id) })
+    }
+  return labels
+}
+
+function overlaps(first: string, second: string): boolean {
+  const [[a = '', aBits], [b = '', bBits]] = [first.split('/'), second.split('/')]
+  if (aBits === undefined || bBits === undefined || isIPv6(a) !== isIPv6(b)) return false
+  const family = isIPv6(a) ? 'ipv6' : 'ipv4'
+  const larger = new BlockList()
+  larger.addSubnet(a, Math.min(Number(aBits), Number(bBits)), family)
+  return larger.check(b, family)
+}

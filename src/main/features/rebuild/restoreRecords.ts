@@ -1,0 +1,148 @@
+// Restores the stack files and rules that Swarmdeck stores itself, with references to the new nodes.
+import { createHash, randomUUID } from 'node:crypto'
+import type { TransferredRevision } from '../../../shared/model/alwaysOn.ts'
+import { automationRule, type AutomationRule } from '../../../shared/model/automation.ts'
+import type { ClusterDefinition } from '../../../shared/model/clusterDefinition.ts'
+import { isRecord, stableStringify } from '../../../shared/util/json.ts'
+import type { RawSpec } from '../../core/state/read/rawService.ts'
+import { canonicalizeSpec, digestsOf, serviceFields } from '../services/index.ts'
+import { importRevisions, revisionDocument, type StackStores } from '../stacks/index.ts'
+import { mapConstraints, mapReference, mapSpec, type NodeMapping } from './nodeMapping.ts'
+import type { RebuildTools } from './rebuildTools.ts'
+
+type Files = Pick<ReturnType<typeof revisionDocument.parse>['source'], 'files' | 'compose'>
+
+/** Maps the constraints in the Compose files, and the variables that those constraints use. */
+export function mapStackFiles(
+  { files, compose }: Files,
+  variables: Readonly<Record<string, string>>,
+  mapping: NodeMapping,
+) {
+  const nodeVariables = new Set(
+    files.flatMap(({ text }) =>
+      [...text.matchAll(/\bnode\.(?:id|hostname)\s*[=!]=\s*\$\{?(\w+)/gi)].map(([, name]) => name),
+    ),
+  )
+  const mapEnvFile = (text: string): string =>
+    mapConstraints(text, mapping).replaceAll(
+      /^(\uFEFF?[ \t]*(?:export +)?(\w+) *= *["']?)([\w.-]+)/gm,
+      (line, prefix: string, name: string, value: string) =>
+        nodeVariables.has(name) ? prefix + mapReference(value, mapping) : line,
+    )
+  return {
+    // Other files may be the contents of configs, which must stay equal to the restored configs.
+    files: files.map((file) => {
+      if (compose.includes(file.path)) return { ...file, text: mapConstraints(file.text, mapping) }
+      return /(?:^|\/)\.env$/.test(file.path) ? { ...file, text: mapEnvFile(file.text) } : file
+    }),
+    variables: Object.fromEntries(
+      Object.entries(variables).map(([name, value]) => [
+        name,
+        (nodeVariables.has(name) ? mapReference : mapConstraints)(value, mapping),
+      ]),
+    ),
+  }
+}
+
+function mapRevision(saved: TransferredRevision, specs: readonly RawSpec[], mapping: NodeMapping) {
+  const document = revisionDocument.parse(saved.document)
+  const { files, variables } = mapStackFiles(document.source, saved.variables, mapping)
+  const readDigests = (spec: RawSpec) => digestsOf(serviceFields(canonicalizeSpec(spec, new Map())))
+  // Update the digests too, or the next plan would report the mapped constraints as manual changes.
+  for (const spec of specs) {
+    const deployed = document.digests[spec.Name]
+    if (deployed === undefined) continue
+    const [before, after] = [readDigests(spec), readDigests(mapSpec(spec, mapping))]
+    const fields = Object.keys({ ...before, ...after }).filter((field) => before[field] !== after[field])
+    if (fields.some((field) => deployed[field] !== before[field])) continue
+    document.digests[spec.Name] = Object.fromEntries([
+      ...Object.entries(deployed).filter(([field]) => !fields.includes(field)),
+      ...Object.entries(after).filter(([field]) => fields.includes(field)),
+    ])
+  }
+  const revision = { ...saved.revision, id: randomUUID() }
+  return { ...saved, revision, document: { ...document, source: { ...document.source, files } }, variables }
+}
+
+/** If the stack already has a history in this swarm, only the latest saved revision is added to it. */
+export async function restoreRevisions(
+  { name, revisions }: ClusterDefinition['stacks'][number],
+  {
+    swarmId,
+    specs,
+    mapping,
+  }: { readonly swarmId: string; readonly specs: readonly RawSpec[]; readonly mapping: NodeMapping },
+  stacks: StackStores,
+): Promise<void> {
+  const mapped = revisions.map((each) => mapRevision(each, specs, mapping))
+  const latest = mapped.at(-1)
+  const [current] = stacks.revisions.list(swarmId, name)
+  if (current === undefined || latest === undefined) {
+    await importRevisions(stacks, swarmId, mapped)
+    return
+  }
+  const variables = stacks.variables.get(current.revision.id, current.document.variables)
+  if (
+    stableStringify([current.document.source, variables]) ===
+    stableStringify([latest.document.source, latest.variables])
+  )
+    return
+  await importRevisions(stacks, swarmId, [
+    { ...latest, revision: { ...latest.revision, at: new Date().toISOString() } },
+  ])
+}
+
+const deriveUuid = (text: string): string =>
+  createHash('sha256')
+    .update(text)
+    .digest('hex')
+    .replace(/^(.{8})(.{4})(.{3})(.{3})(.{12}).*/, '$1-$2-8$3-8$4-$5')
+
+/**
+ * Returns the rules that this connection does not have yet, disabled.
+ * @param destination replaces destinations that this Swarmdeck does not know
+ */
+export function planRules(
+  definition: ClusterDefinition,
+  mapping: NodeMapping,
+  destination: string,
+  tools: RebuildTools,
+) {
+  const connectionId = tools.connection.id
+  const serviceNames = new Map(definition.services.map(({ id, name }) => [id, name]))
+  const mapValue = (value: unknown, key: string): unknown => {
+    if (Array.isArray(value)) return value.map((each) => mapValue(each, key))
+    if (isRecord(value))
+      return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, mapValue(each, name)]))
+    if (typeof value !== 'string') return value
+    if (key === 'destination') return tools.destinationNames().includes(value) ? value : destination
+    return ['node', 'nodes', 'together'].includes(key)
+      ? mapReference(value, mapping)
+      : (serviceNames.get(value) ?? value)
+  }
+  const rules: AutomationRule[] = []
+  const unreadable: string[] = []
+  for (const { answered: _, changedBy: __, ...saved } of definition.rules) {
+    // The ID is derived, so that a second run finds the rule, and the original cluster keeps its own rule.
+    const id = deriveUuid(`${connectionId} ${saved.id}`)
+    if (
+      saved['fromLabels'] === true ||
+      [id, saved.id].some((each) => tools.rules.find(each)?.connectionId === connectionId)
+    )
+      continue
+    const owner = { by: tools.caller.user, tokenId: tools.caller.access?.id ?? null }
+    const actions = mapValue(saved['actions'], '')
+    const { data } = automationRule.safeParse({
+      ...saved,
+      ...owner,
+      id,
+      connectionId,
+      actions,
+      on: false,
+      problem: null,
+    })
+    if (data === undefined) unreadable.push(saved.name)
+    else rules.push(data)
+  }
+  return { rules, unreadable }
+}

@@ -1,0 +1,138 @@
+// Loads backups into new volumes, and recognizes the volumes of an unfinished restore.
+import { randomUUID } from 'node:crypto'
+import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { Consequence } from '../../../shared/model/operation.ts'
+import { formatPreciseBytes } from '../../../shared/text/units.ts'
+import { getPath } from '../../../shared/util/json.ts'
+import { consequence } from '../../core/actions/consequence.ts'
+import type { Step } from '../../core/actions/steps.ts'
+import { requestJson } from '../../core/docker/readRequests.ts'
+import { pullImage } from '../../core/images/pullImage.ts'
+import { imageOf, type RawSpec } from '../../core/state/read/rawService.ts'
+import {
+  checkDiskSpace,
+  restoreIntoNewVolume,
+  serverFromSpec,
+  type DatabaseLogin,
+  type StoredBackup,
+} from '../backups/index.ts'
+import { formatTime } from './rebuildPlan.ts'
+import type { RebuildContext, RebuildTools } from './rebuildTools.ts'
+
+const REBUILD_LABEL = 'swarmdeck.rebuild'
+
+export interface VolumeRestore {
+  readonly backup: StoredBackup
+  readonly node: SwarmNode
+  readonly volume: string
+  readonly labels: Readonly<Record<string, string>>
+  /** The names of the services that must wait for the data. */
+  readonly services: readonly string[]
+  readonly passwords?: readonly DatabaseLogin[]
+}
+
+/** Lists the backups of one destination, newest first. */
+export async function listBackups(
+  destination: string,
+  { tools, signal, isPreview }: RebuildContext,
+): Promise<StoredBackup[]> {
+  const cached = tools.cachedBackups().filter((backup) => backup.destination === destination)
+  return isPreview === true && cached.length > 0 ? cached : tools.copies.list(destination, signal)
+}
+
+/** An unfinished restore leaves `restored` and `incomplete` volumes. Any other volume is `foreign`. */
+export async function readVolumeState(
+  {
+    node,
+    volume,
+    backup,
+  }: Pick<VolumeRestore, 'node' | 'volume'> & { readonly backup: StoredBackup | undefined },
+  { tools, signal }: Pick<RebuildContext, 'tools' | 'signal'>,
+): Promise<'absent' | 'restored' | 'incomplete' | 'foreign'> {
+  const engine = await (await tools.nodeHost(node.id, signal)).engine(signal)
+  try {
+    const found = await requestJson(
+      engine,
+      { path: `/volumes/${encodeURIComponent(volume)}`, about: `volume ${volume}` },
+      signal,
+    )
+    const entry = tools.rebuildJournal().read().volumes[`${node.id}/${volume}`]
+    if (entry === undefined || getPath(found, 'Labels', REBUILD_LABEL) !== entry.id) return 'foreign'
+    if (!entry.isComplete) return 'incomplete'
+    return entry.backup === backup?.sha256 ? 'restored' : 'foreign'
+  } catch (error) {
+    if (error instanceof AppError && error.code === 'engine.notFound') return 'absent'
+    throw error
+  }
+}
+
+/** @param specs by service name. The step reads them when it runs, because earlier steps can change their images. */
+export function restoreVolumeStep(
+  restore: VolumeRestore,
+  specs: ReadonlyMap<string, RawSpec>,
+  tools: RebuildTools,
+): Step {
+  const { backup, node, volume, services, passwords = [] } = restore
+  return {
+    title: `Restore ${backup.name} on ${node.hostname}`,
+    async *run(steps, signal) {
+      if ((await readVolumeState(restore, { tools, signal })) === 'restored')
+        return { state: 'done', detail: 'Restored by an earlier run' }
+      const spec = specs.get(backup.kind === 'volume' ? (services[0] ?? '') : backup.name)
+      if (backup.kind !== 'volume' && spec === undefined)
+        throw new AppError('engine.conflict', `The database ${backup.name} is not part of this restore.`, {
+          hint: 'Restore its backup on the Backups page.',
+        })
+      const server =
+        backup.kind === 'volume' || spec === undefined
+          ? null
+          : { ...serverFromSpec(backup.kind, spec), passwords }
+      const image = spec === undefined ? backup.image : imageOf(spec)
+      if (server === null && image !== null) {
+        yield { detail: 'Pulling the image' }
+        const engine = await (await tools.nodeHost(node.id, signal)).engine(signal)
+        // A new node has no image for the helper container. If the pull fails, any other image also works.
+        await pullImage(engine, image, tools.logins, signal).catch(() => signal.throwIfAborted())
+      }
+      const id = randomUUID()
+      const record = (isComplete: boolean): void =>
+        tools
+          .rebuildJournal()
+          .record({ volumes: { [`${node.id}/${volume}`]: { id, backup: backup.sha256, isComplete } } })
+      const labels = { ...restore.labels, [REBUILD_LABEL]: id }
+      const target = {
+        backup: { ...backup, image, volume: { name: volume, driver: 'local', options: {}, labels } },
+        node,
+        volume,
+        server,
+        database: server === null ? null : databaseStorage(spec),
+      }
+      record(false)
+      return yield* restoreIntoNewVolume(target, { tools, steps, onRestored: () => record(true) }, signal)
+    },
+  }
+}
+
+export function describeRestores(restores: readonly VolumeRestore[], tools: RebuildTools): Consequence[] {
+  const byNode = Map.groupBy(restores, ({ node }) => node)
+  return [
+    ...restores.map(({ backup, node, volume }) =>
+      consequence(
+        backup.empty === true ? 'warn' : 'ok',
+        `${backup.name} is restored on ${node.hostname}${volume === backup.name ? '' : `, into ${volume}`}.`,
+        `Backed up on ${backup.node} at ${formatTime(backup.createdAt)}, ${backup.empty === true ? 'empty' : formatPreciseBytes(backup.bytes)}.`,
+      ),
+    ),
+    ...[...byNode]
+      .flatMap(([node, all]) =>
+        checkDiskSpace(
+          node,
+          all.reduce((sum, { backup }) => sum + backup.bytes, 0),
+          tools,
+        ),
+      )
+      .filter(({ tone }) => tone !== 'ok'),
+  ]
+}

@@ -1,0 +1,149 @@
+// Finds the value of each secret, and the database passwords that must change to match.
+import { posix } from 'node:path'
+import { registryStack } from '../../../shared/apps/swarmRegistry.ts'
+import type { RebuildProposal } from '../../../shared/contract/rebuild.ts'
+import { passwordSecretName, readDatabaseRecord } from '../../../shared/databases/databaseRecord.ts'
+import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
+import type { SavedSecret } from '../../../shared/model/clusterDefinition.ts'
+import { getPath, listOf, textOf } from '../../../shared/util/json.ts'
+import { usedObjects } from '../../core/compose/convert/fileObjects.ts'
+import type { RawSpec } from '../../core/state/read/rawService.ts'
+import { createRegistryLogin, labelsOf, variablesOf } from '../apps/index.ts'
+import type { DatabaseLogin } from '../backups/index.ts'
+import type { LiveSwarm } from '../stacks/index.ts'
+
+/** The variables of the official images. Each variable also has a form with the suffix `_FILE`. */
+const ACCOUNTS = [
+  { passwords: ['POSTGRES_PASSWORD'], users: ['POSTGRES_USER'], defaultUser: 'postgres' },
+  { passwords: ['MARIADB_ROOT_PASSWORD', 'MYSQL_ROOT_PASSWORD'], users: [], defaultUser: 'root' },
+  {
+    passwords: ['MARIADB_PASSWORD', 'MYSQL_PASSWORD'],
+    users: ['MARIADB_USER', 'MYSQL_USER'],
+    defaultUser: '',
+  },
+  { passwords: ['MONGO_INITDB_ROOT_PASSWORD'], users: ['MONGO_INITDB_ROOT_USERNAME'], defaultUser: '' },
+]
+
+/** Finds the database accounts whose password is in a secret. */
+function findAccounts(spec: RawSpec) {
+  if (databaseStorage(spec) === null) return []
+  const env = variablesOf(spec)
+  const mounted = listOf(spec.TaskTemplate.ContainerSpec?.['Secrets']).map((each) => ({
+    secret: textOf(getPath(each, 'SecretName')),
+    file: posix.resolve('/run/secrets', textOf(getPath(each, 'File', 'Name'))),
+  }))
+  const findSecret = (names: readonly string[]) =>
+    mounted.find(({ file }) =>
+      names.some((name) => env[`${name}_FILE`]?.replace(/^\/var\/run\//, '/run/') === file),
+    )
+  return ACCOUNTS.flatMap(({ passwords, users, defaultUser }) => {
+    const password = findSecret(passwords)
+    const user = users.map((name) => env[name]).find(Boolean) ?? defaultUser
+    return password === undefined ? [] : [{ ...password, user, userSecret: findSecret(users)?.secret ?? '' }]
+  })
+}
+
+export interface ChangedLogin extends DatabaseLogin {
+  /** The path of the password in the database's container. */
+  readonly file: string
+}
+
+export interface SecretValues {
+  /** In base64, by secret name. */
+  readonly values: ReadonlyMap<string, string>
+  /** The secrets that the user must enter, whether or not they have been entered. */
+  readonly missing: RebuildProposal['secrets']
+  /** The names of the secrets that hold a database's user or password. */
+  readonly loginSecrets: ReadonlySet<string>
+  readonly findChangedLogins: (spec: RawSpec) => ChangedLogin[]
+}
+
+interface SecretSources {
+  readonly secrets: readonly SavedSecret[]
+  readonly specs: readonly RawSpec[]
+  readonly live: Pick<LiveSwarm, 'secrets' | 'services'>
+  readonly entered: Readonly<Record<string, string>>
+  /** Values by secret ID, from an unfinished restore. */
+  readonly journaled: Readonly<Record<string, string>>
+}
+
+const encode = (text: string | undefined): string | undefined =>
+  text ? Buffer.from(text).toString('base64') : undefined
+
+export async function resolveSecrets({
+  secrets,
+  specs,
+  live,
+  entered,
+  journaled,
+}: SecretSources): Promise<SecretValues> {
+  const pending = specs.filter(({ Name }) => !live.services.some(({ name }) => name === Name))
+  const accounts = pending.flatMap(findAccounts)
+  const loginSecrets = new Set(accounts.flatMap(({ secret, userSecret }) => [secret, userSecret]))
+  const derived = await deriveValues(specs, secrets, live)
+  const values = new Map<string, string>()
+  const changed = new Set<string>()
+  const missing: SecretValues['missing'] = []
+  for (const { id, name, value: saved, spec } of secrets) {
+    const existing = live.secrets.find((each) => each.name === name)
+    if (existing?.id === id || spec['Driver']) continue
+    const original = encode(derived.get(name)) ?? saved ?? undefined
+    let value = existing === undefined ? original : journaled[existing.id]
+    const services = pending
+      .filter((each) => usedObjects(each).secrets.includes(name))
+      .map(({ Name }) => Name)
+    // A database must accept the value of an existing secret, and Docker does not reveal that value.
+    if (value === undefined && (existing === undefined ? services.length > 0 : loginSecrets.has(name))) {
+      missing.push({
+        name,
+        services,
+        isDatabasePassword: existing === undefined && accounts.some(({ secret }) => secret === name),
+      })
+      value = encode(Object.hasOwn(entered, name) ? entered[name] : undefined)
+      if (value === undefined) changed.add(name)
+    }
+    if (value === undefined) continue
+    values.set(name, value)
+    if (value !== original) changed.add(name)
+  }
+  // The images read these files with a shell, which drops trailing newlines.
+  const readText = (name: string): string =>
+    Buffer.from(values.get(name) ?? '', 'base64')
+      .toString()
+      .replace(/\n+$/, '')
+  const findChangedLogins = (spec: RawSpec): ChangedLogin[] =>
+    findAccounts(spec)
+      .filter(({ secret }) => changed.has(secret))
+      .map(({ secret, file, user, userSecret }) => ({
+        file,
+        user: readText(userSecret) || user,
+        password: readText(secret),
+      }))
+      .filter(({ user }) => user !== '')
+  return { values, missing, loginSecrets, findChangedLogins }
+}
+
+/** Returns the unsaved values that Swarmdeck generated, because the user never saw them. */
+async function deriveValues(
+  specs: readonly RawSpec[],
+  secrets: readonly SavedSecret[],
+  live: SecretSources['live'],
+): Promise<Map<string, string>> {
+  const derived = new Map<string, string>()
+  const isUnsaved = (secret: string): boolean =>
+    secrets.some(({ name, value }) => name === secret && value === null)
+  for (const spec of specs) {
+    const record = readDatabaseRecord(labelsOf(spec))
+    const app = specs.find(({ Name }) => Name === record?.app)
+    if (record === null || app === undefined || !isUnsaved(passwordSecretName(spec.Name))) continue
+    const { [`${record.prefix}_HOST`]: host, [`${record.prefix}_PASSWORD`]: password } = variablesOf(app)
+    if (host === spec.Name && password !== undefined) derived.set(passwordSecretName(spec.Name), password)
+  }
+  // The registry's password and its hash must be generated together.
+  const names = [`${registryStack}_password`, `${registryStack}_htpasswd`]
+  if (names.some(isUnsaved) && !live.secrets.some(({ name }) => names.includes(name))) {
+    const { password, htpasswd } = await createRegistryLogin()
+    derived.set(`${registryStack}_password`, password).set(`${registryStack}_htpasswd`, htpasswd)
+  }
+  return derived
+}

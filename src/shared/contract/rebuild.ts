@@ -1,0 +1,33 @@
+// The choices that the user makes before running `cluster.rebuild`.
+import { z } from 'zod'
+import { rebuildScope } from '../actions/rebuild.ts'
+import { onConnection } from './cluster.ts'
+import { query } from './define.ts'
+
+export const rebuildProposal = z.object({
+  nodes: z.array(
+    z.object({
+      /** The key of the old node in the action's `nodes`. */
+      key: z.string(),
+      hostname: z.string(),
+      role: z.enum(['manager', 'worker']),
+      /** The names of the volumes and databases that the node held. */
+      data: z.array(z.string()),
+      /** The ID of the proposed replacement. Null if no node is ready and active. */
+      proposed: z.string().nullable(),
+    }),
+  ),
+  /** The secrets whose values the user must enter. A build secret is named `APP/NAME`. */
+  secrets: z.array(
+    z.object({ name: z.string(), services: z.array(z.string()), isDatabasePassword: z.boolean() }),
+  ),
+})
+export type RebuildProposal = z.infer<typeof rebuildProposal>
+
+export const rebuildContract = {
+  /** Errors: `input.invalid`, `engine.notFound`, `backup.*`. */
+  propose: query(onConnection.extend({ scope: rebuildScope }), rebuildProposal, {
+    role: 'admin',
+    clusters: 'all',
+  }),
+}
