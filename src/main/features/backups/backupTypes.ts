@@ -61,7 +61,7 @@ export interface ScopedBackups extends BackupAccess {
    * Errors: `backup.destinationFull`, `backup.destinationRefused`, `ssh.*`, and any error from `data`.
    */
   add(destination: string, backup: NewBackup, data: BackupData, signal: AbortSignal): Promise<StoredBackup>
-  isOwn(backup: StoredBackup): boolean
+  isOwn(backup: Pick<StoredBackup, 'cluster' | 'swarmId'>): boolean
   /** Like `list`, but only the backups of this swarm. */
   listOwn(destination: string, signal: AbortSignal): Promise<StoredBackup[]>
   /** Returns the cached backups that have the same source and destination, newest first. */

@@ -26,7 +26,12 @@ async function getRemovalWarnings(
     const lastFull = [...Map.groupBy(stored, seriesIdOf).values()]
       .flatMap((series) => [...findProtectedBackups(series)])
       .filter(({ path }) => paths.has(path))
-    const foreign = stored.filter((copy) => paths.has(copy.path) && !tools.copies.isOwn(copy))
+    const definitions = [...paths].some(isDefinitionPath)
+      ? await tools.definitions.list(destination, signal)
+      : []
+    const foreign = [...stored, ...definitions].filter(
+      (copy) => paths.has(copy.path) && !tools.copies.isOwn(copy),
+    )
     return [
       ...[...new Set(lastFull.map(({ name }) => name))].map((name) =>
         consequence(

@@ -28,7 +28,7 @@ export function createScopedBackups(
     const current = swarm()
     return backups.filter((backup) => belongsTo(backup, current))
   }
-  const isOwn = (backup: StoredBackup): boolean => belongsTo(backup, swarm())
+  const isOwn: ScopedBackups['isOwn'] = (backup) => belongsTo(backup, swarm())
   const listOwn: ScopedBackups['listOwn'] = async (destination, signal) =>
     onlyOwn(await store.list(destination, signal))
   const find: ScopedBackups['find'] = async (backup, signal) => {

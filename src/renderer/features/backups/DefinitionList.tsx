@@ -2,6 +2,7 @@
 import { useCallback } from 'react'
 import type { Client } from '../../../shared/contract/index.ts'
 import type { DefinitionSummary } from '../../../shared/model/definitionManifest.ts'
+import { useClusterSelect } from '../../api/cluster.ts'
 import { useNodeScan } from '../../api/useNodeScan.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { formatPlural } from '../../ui/format.ts'
@@ -17,6 +18,12 @@ interface Row extends DefinitionSummary {
   readonly paths: readonly string[]
 }
 
+/** A rebuilt cluster usually has the name of its predecessor. */
+function DefinitionName({ cluster, stack, swarmId }: Row) {
+  const isOwn = useClusterSelect(({ info }) => info?.swarmId ?? swarmId) === swarmId
+  return `${stack === null ? '' : `${stack} in `}${cluster}${isOwn ? '' : ' (other swarm)'}`
+}
+
 function renderStatus({ format, fileProblem, missingCount, lostCount, tested, secretValues }: Row) {
   if (format !== 1) return <StatusLabel status="idle">From a newer version</StatusLabel>
   if (fileProblem !== undefined) return <StatusLabel status="bad">Damaged</StatusLabel>
@@ -29,7 +36,7 @@ const columns: readonly SimpleColumn<Row>[] = [
   {
     label: 'Cluster definition',
     isRowHeader: true,
-    render: ({ cluster, stack }) => (stack === null ? cluster : `${stack} in ${cluster}`),
+    render: (row) => <DefinitionName {...row} />,
   },
   { label: 'Status', render: renderStatus },
   { label: 'Saved', render: ({ createdAt }) => <RelativeTime at={createdAt} suffix="ago" /> },

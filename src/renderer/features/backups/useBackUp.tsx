@@ -8,9 +8,11 @@ export function useBackUp(): (selection: BackupSelection) => void {
   const connectionId = useConnectionId()
   return useCallback(
     (selection) =>
-      openDialog(`Back up ${describeSelection(selection)}`, (control) => (
-        <BackUpDialog connectionId={connectionId} selection={selection} control={control} />
-      )),
+      openDialog(
+        `Back up ${describeSelection(selection)}`,
+        (control) => <BackUpDialog connectionId={connectionId} selection={selection} control={control} />,
+        680,
+      ),
     [connectionId],
   )
 }

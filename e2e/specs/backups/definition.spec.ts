@@ -1,0 +1,28 @@
+// Saving and testing a cluster definition, on the demo swarm.
+import { expect, test } from '../../fixtures/cluster.ts'
+
+test('a test says whether a backup is complete, and what is missing', async ({ demo }) => {
+  const { dialog, page } = demo
+  await demo.goTo('storage/+backups')
+  const definitions = demo.main.getByRole('table', { name: 'Cluster definitions' })
+  await expect(definitions).toContainText('Without secret values', { timeout: 60_000 })
+
+  await demo.button('Back up all…').click()
+  await dialog.getByRole('checkbox', { name: 'Include secret values' }).check()
+  await expect(dialog).toContainText('can read the secret values')
+  await dialog.getByRole('button', { name: 'Back up all data' }).click()
+  await expect(definitions).toContainText('Complete', { timeout: 60_000 })
+  await definitions.getByRole('button', { name: 'Test…' }).press('Enter')
+  await dialog.getByRole('button', { name: 'Test the backup' }).click()
+  await expect(definitions).not.toContainText('never', { timeout: 60_000 })
+  await expect(definitions).toContainText('Complete')
+
+  await demo.button('Actions on auth_db').click()
+  await page.getByRole('menuitem', { name: 'Remove backups…' }).click()
+  await dialog.getByRole('checkbox', { name: 'Select all' }).check()
+  await dialog.getByRole('button', { name: /^Remove \d+ backups…$/ }).click()
+  await dialog.getByRole('button', { name: /^Remove \d+ backups$/ }).click()
+  await expect(definitions).toContainText('1 item missing')
+  await definitions.getByRole('button', { name: 'Test…' }).press('Enter')
+  await expect(dialog).toContainText('The backup of auth_db is no longer at the destination.')
+})
