@@ -179,6 +179,8 @@ export interface DataMove {
   /** Volume names. They are equal if only the node changed. */
   readonly from: string
   readonly to: string
+  /** If set, volumes with the same name on other nodes have not moved. */
+  readonly fromNode?: { readonly id: string; readonly hostname: string }
   /** The nodes that have the new volume. Empty if the data stayed on its nodes. */
   readonly nodes: ReadonlyArray<{
     readonly id: string

@@ -7,7 +7,9 @@ import type { DataMove } from '../../core/actions/tools.ts'
 /** @returns the same array if the move does not affect these actions */
 export function actionsAfterMove(actions: readonly Action[], move: DataMove): readonly Action[] {
   const usesOldVolume = (source: DataSource): boolean =>
-    source.kind === 'volume' && source.volume === move.from
+    source.kind === 'volume' &&
+    source.volume === move.from &&
+    (move.fromNode === undefined || [move.fromNode.id, move.fromNode.hostname].includes(source.node))
   const rewritten = actions.map((action): Action => {
     if (action.kind === 'backup.test' && action.copy === 'newest' && action.name === move.from)
       return move.isOldInUse ? action : { ...action, name: move.to }

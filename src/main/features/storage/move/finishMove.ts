@@ -104,7 +104,13 @@ async function* updateReferences(
       source: { ...nodes.source, volume: source },
       target: { ...nodes.target, volume: target },
     })
-    const rules = tools.followMove({ from: source, to: target, nodes: [nodes.target], isOldInUse: false })
+    const rules = tools.followMove({
+      from: source,
+      fromNode: nodes.source,
+      to: target,
+      nodes: [nodes.target],
+      isOldInUse: false,
+    })
     if (rules.length > 0)
       yield { detail: 'Updating backup rules', log: [`Updated the backup rules ${formatList(rules)}`] }
   }
@@ -134,6 +140,11 @@ async function cleanUp(move: Move): Promise<void> {
   const results = await Promise.allSettled([cleanUpNode(move, 'source'), cleanUpNode(move, 'target')])
   if (results.every(({ status }) => status === 'fulfilled')) move.tools.moves.save(move.operationId, null)
   else move.warnings.add('Swarmdeck finishes the cleanup when both nodes are reachable')
+  const { keepsCopies, volumes, nodes } = move.record
+  if (results[1].status === 'rejected' && !keepsCopies)
+    move.warnings.add(
+      `Until then, ${nodes.target.hostname} may have an incomplete copy in ${formatList(volumes.map(({ target }) => target))}`,
+    )
 }
 
 async function cleanUpNode(move: Move, side: Side): Promise<void> {

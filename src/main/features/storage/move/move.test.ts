@@ -53,7 +53,9 @@ it('stack files, rules and backups follow a move and the move back, and old file
   }
   await runToSuccess(demo, backup)
   const when = { kind: 'schedule', words: 'daily at 03:00', cron: '0 3 * * *', timeZone: 'UTC' } as const
-  await client.automation.add({ connectionId, name: 'Nightly', on: false, when, actions: [backup] })
+  const unrelated = { kind: 'volume', volume: 'm_data', node: 'demo-node3' } as const
+  const actions = [{ ...backup, sources: [...backup.sources, unrelated] }]
+  await client.automation.add({ connectionId, name: 'Nightly', on: false, when, actions })
 
   async function moveTo(node: string, volume: string): Promise<void> {
     const move = { kind: 'service.move', service: 'm_app', node } as const
@@ -61,7 +63,7 @@ it('stack files, rules and backups follow a move and the move back, and old file
     const { detail } = await runToSuccess(demo, move)
     expect(serviceVerbs(await planSavedFile(demo, 'm')), detail).toEqual(['leave', 'leave'])
     const rules = await client.automation.watch({ connectionId })[Symbol.asyncIterator]().next()
-    expect(rules.value).toMatchObject({ rules: [{ actions: [{ sources: [{ volume, node }] }] }] })
+    expect(rules.value).toMatchObject({ rules: [{ actions: [{ sources: [{ volume, node }, unrelated] }] }] })
     expect(await client.backups.newest({ connectionId })).toMatchObject([
       { dataId: `volume:${volume}@${node}` },
     ])

@@ -149,6 +149,12 @@ function assertMovable({ ID, Spec, UpdateStatus }: RawService, state: ClusterSta
       `${name} writes to the host path ${formatList(hostPaths)}, which cannot be moved.`,
       'Put that data in a volume, or make the mount read-only.',
     )
+  const dataNodes = state.services.get(ID)?.withoutData.map(({ node }) => node) ?? []
+  if (dataNodes.length > 0)
+    throw refuse(
+      `${name} is running without its data, which is on ${nodeNames(dataNodes, state.nodes)}.`,
+      'Return the service to that node first, or restore a backup.',
+    )
   const database = state.services.get(ID)?.database
   if (database?.mount === null)
     throw refuse(

@@ -60,6 +60,8 @@ export class Move {
   record: MoveRecord
   operationId = ''
   isJournaled = false
+  /** True if someone else changed a service before its start was verified. */
+  isSuperseded = false
   /** The services that this process has stopped. */
   readonly stopped = new Set<MovedService>()
   readonly warnings = new Set<string>()

@@ -83,7 +83,10 @@ export async function runMove(
       .join('. ')
   }
   const done = () =>
-    ({ state: move.result === 'target' ? 'converged' : 'superseded', detail: describeState() }) as const
+    ({
+      state: move.result === 'target' && !move.isSuperseded ? 'converged' : 'superseded',
+      detail: describeState(),
+    }) as const
   return {
     target: { kind: 'service', id, name: Spec.Name },
     follow: {
@@ -193,6 +196,7 @@ async function* startOnTarget(
       const result = yield* watch(tools, signal, watchServiceUpdate(id, false))
       if (result?.state === 'converged') continue
       if (result?.state === 'superseded') {
+        move.isSuperseded = true
         move.warnings.add(`The start of ${name} was not checked, because someone else changed the service`)
         continue
       }
@@ -213,6 +217,7 @@ async function* startOnTarget(
       },
     )
   }
+  if (move.isSuperseded) return 'Not checked'
   return started.length === 0 ? 'The service stays stopped' : 'Running'
 }
 
