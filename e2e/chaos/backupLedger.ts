@@ -30,6 +30,7 @@ const listing = z.array(
     copies: z.array(
       z.object({
         path: z.string(),
+        node: z.string(),
         fileProblem: z.unknown().optional(),
         tested: z.object({ passed: z.boolean() }).nullish(),
       }),
@@ -37,8 +38,6 @@ const listing = z.array(
   }),
 )
 const manifest = z.object({
-  name: z.string(),
-  node: z.string(),
   createdAt: z.string(),
   file: z.string(),
   sha256: z.string(),
@@ -62,23 +61,26 @@ export class BackupLedger {
 
   /** Test-restores each new backup. Backups that were already tested are only verified by checksum. */
   async refresh(owner: string | null): Promise<Violation[]> {
-    const copies = (await listBackups(this.#swarmdeck)).flatMap((row) => row.copies)
+    const copies = (await listBackups(this.#swarmdeck)).flatMap((row) =>
+      row.copies.map((copy) => ({ ...copy, name: row.name })),
+    )
     const good = copies.filter(
       ({ fileProblem, tested }) => fileProblem === undefined && tested?.passed !== false,
     )
-    const paths = new Set(good.map(({ path }) => path))
+    const byPath = new Map(good.map((copy) => [copy.path, copy]))
     const violations: Violation[] = []
     const backups = await Promise.all(
-      [...paths].map(async (path) => {
+      [...byPath.values()].map(async ({ path, name, node }) => {
         const known = this.backups.find((backup) => backup.path === path)
         if (known?.writes === null) return [known]
         let backup = known
         try {
-          const { name, node, createdAt } = this.#readIntact(path)
+          const { createdAt } = this.#readIntact(path)
           const workload = workloadOf(name)
           if (workload === undefined) throw new Error(`${name} is not data of a workload`)
           backup ??= { path, workload, name, node, createdAt, owner, writes: null }
-          return [known ?? { ...backup, writes: await this.#restoreAndRead(backup) }]
+          // The history follows a move, so the name and node of a known backup can change.
+          return [{ ...backup, name, node, writes: known?.writes ?? (await this.#restoreAndRead(backup)) }]
         } catch (error) {
           violations.push({ invariant: 'backup-restores', detail: `${path}: ${String(error)}` })
           return backup === undefined ? [] : [{ ...backup, writes: null }]

@@ -7,16 +7,20 @@ import type { Random } from './random.ts'
 import type { Context, Failure } from './step.ts'
 import { workloadNames } from './workloads.ts'
 
+export interface NodeTarget {
+  readonly label: string
+  readonly find: (context: Context) => string
+}
+
 /** Picks a node by what runs on it, because the failure of an idle node would test nothing. */
-function pickNode(random: Random): { label: string; find: (context: Context) => string } {
+function pickNode(random: Random): NodeTarget {
   const target = random.pick([...workloadNames, 'manager'] as const)
   return target === 'manager'
     ? { label: 'the manager', find: () => MANAGER }
     : { label: `the node of ${target}`, find: ({ tasks }) => tasks[target].node }
 }
 
-function killNode(random: Random): Failure {
-  const { label, find } = pickNode(random)
+export function killNode(random: Random, { label, find } = pickNode(random)): Failure {
   return {
     description: `kill ${label}`,
     async start(context) {
@@ -27,8 +31,7 @@ function killNode(random: Random): Failure {
   }
 }
 
-function cutSsh(random: Random): Failure {
-  const { label, find } = pickNode(random)
+export function cutSsh(random: Random, { label, find } = pickNode(random)): Failure {
   const resets = random.chance(50)
   const rule = `INPUT -p tcp --dport 22 -j ${resets ? 'REJECT --reject-with tcp-reset' : 'DROP'}`
   return {
@@ -41,7 +44,7 @@ function cutSsh(random: Random): Failure {
   }
 }
 
-const killSwarmdeck = (): Failure => ({
+export const killSwarmdeck = (): Failure => ({
   description: 'kill Swarmdeck',
   async start({ swarmdeck }) {
     await swarmdeck.kill()

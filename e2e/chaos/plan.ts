@@ -5,6 +5,7 @@ import { drain } from './actions/drain.ts'
 import { git } from './actions/git.ts'
 import { image } from './actions/image.ts'
 import { migrate } from './actions/migrate.ts'
+import { move } from './actions/move.ts'
 import { rename } from './actions/rename.ts'
 import { restore } from './actions/restore.ts'
 import { retention } from './actions/retention.ts'
@@ -18,6 +19,7 @@ const actionKinds: ReadonlyArray<{ kind: string; weight: number; create: (random
   { kind: 'backup', weight: 3, create: backup },
   { kind: 'restore', weight: 3, create: restore },
   { kind: 'migrate', weight: 2, create: migrate },
+  { kind: 'move', weight: 3, create: move },
   { kind: 'deploy', weight: 2, create: deploy },
   { kind: 'drain', weight: 1, create: drain },
   { kind: 'rename', weight: 1, create: rename },
@@ -43,7 +45,7 @@ export function* planSteps(seed: number): Generator<Step, never> {
     const action = create(random)
     const failure =
       action.withoutFailure !== true && random.chance(FAILURE_PERCENT)
-        ? { ...failures.next().value(random), ...pickTiming(random) }
+        ? { ...pickTiming(random), ...(action.failure ?? failures.next().value(random)) }
         : null
     yield { id: String(number), kind, action, failure }
   }

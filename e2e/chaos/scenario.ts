@@ -48,7 +48,7 @@ export function observe(lab: Lab, workload: WorkloadName): Promise<Snapshot> {
 
 /** Gives every step the same conditions: each workload has bulk data, and `floating` is unpinned on a crowded node. */
 export async function prepareWorkloads(lab: Lab, snapshots: Snapshots): Promise<Snapshots> {
-  // Restoring to a new volume pins the service to a node. Removing that constraint does not restart the task.
+  // A move or a restore to a new volume pins the service to a node. Removing that constraint does not restart the task.
   const floating = serviceName('floating')
   const removals = (await readConstraints(lab, floating)).map((each) => `--constraint-rm=${each}`)
   if (removals.length > 0) await updateService(lab, floating, ...removals)

@@ -19,6 +19,8 @@ export interface Action {
   readonly description: string
   /** True to inject no failure during this action, for example because it runs commands on the nodes. */
   readonly withoutFailure?: boolean
+  /** If the step gets a failure, this one replaces the random failure, which would rarely affect the action. */
+  readonly failure?: Omit<ScheduledFailure, 'durationMs'>
   /** An action that has to run first, as a separate step. */
   prerequisite?(context: Context): Action | null
   run(context: Context): Promise<ActionResult>
