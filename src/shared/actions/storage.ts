@@ -1,5 +1,6 @@
 // Actions on volumes. Passwords in driver options are masked wherever they are shown or logged.
 import { z } from 'zod'
+import { hasMovableData } from '../model/service.ts'
 import { containerPath, labels } from '../model/serviceSpec.ts'
 import { csvFlag, shellLine } from '../text/shellQuote.ts'
 import { maskOptions } from '../storage/volumeOptions.ts'
@@ -140,6 +141,15 @@ export const moveService = describeAction(
     stackFile,
   }),
   {
+    offers: [
+      {
+        on: 'service',
+        label: 'Move',
+        keywords: 'migrate relocate transfer',
+        toAction: (each) =>
+          hasMovableData(each) ? { kind: 'service.move', service: each.name, node: '' } : null,
+      },
+    ],
     // Stack-scoped tokens are denied, because services of other stacks can share the volumes.
     verb: () => 'Move',
     labels: (action) =>

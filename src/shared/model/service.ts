@@ -52,6 +52,10 @@ export type ServiceData = z.infer<typeof serviceData>
 export const volumeNames = ({ localVolumes, shares }: ServiceData): readonly string[] =>
   shares === undefined ? localVolumes : [...localVolumes, ...shares]
 
+/** Whether to offer `service.move`. Its preview makes the remaining checks. */
+export const hasMovableData = ({ mode, data }: Service): boolean =>
+  mode.kind === 'replicated' && data.localVolumes.length > 0
+
 /** Docker's state for the last update, or `none` if the service was never updated. */
 export const updateState = z.enum([
   'none',

@@ -203,6 +203,7 @@ export function ActionForm(props: ActionFormProps) {
 const CHANGES_STACK_FILE = new Set<ActionInput['kind']>([
   'service.scale',
   'service.image',
+  'service.move',
   'backup.restore',
   'volume.migrate',
   'volume.mount',

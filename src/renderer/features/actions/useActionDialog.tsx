@@ -9,6 +9,7 @@ import { DrainDialog } from '../nodes/DrainDialog.tsx'
 import { RebalanceDialog } from '../nodes/RebalanceDialog.tsx'
 import { RemoveNodeDialog } from '../nodes/RemoveNodeDialog.tsx'
 import { RoleDialog } from '../nodes/RoleDialog.tsx'
+import { MoveDialog } from '../services/MoveDialog.tsx'
 import { ExecDialog } from '../terminals/ExecDialog.tsx'
 import { ActionForm } from './ActionForm.tsx'
 import { ImageDialog } from './ImageDialog.tsx'
@@ -68,6 +69,7 @@ export function ActionDialog({ connectionId, actions, onTitle, onClose }: Action
     return <ImageDialog {...common} actions={[first, ...others]} />
   }
   if (first.kind === 'service.exec' && rest.length === 0) return <ExecDialog {...common} action={first} />
+  if (first.kind === 'service.move' && rest.length === 0) return <MoveDialog {...common} action={first} />
   if (first.kind === 'service.rollback' && rest.length === 0) {
     return <RollbackDialog {...common} action={first} />
   }

@@ -1,8 +1,12 @@
 import { Switch } from '@mantine/core'
+import { useDidUpdate } from '@mantine/hooks'
 import { useMemo, useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
+import type { Operation } from '../../../shared/model/operation.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { withoutPreconditions } from '../actions/withoutPreconditions.ts'
+import { MoveDialog } from '../services/MoveDialog.tsx'
+import { DrainMoves, useDrainMoves } from './DrainMoves.tsx'
 import { withBulkNodeIds } from './withBulkNodeIds.ts'
 import { PlacementTable } from './PlacementTable.tsx'
 import { useNodeActionTitle } from './useNodeActionTitle.ts'
@@ -24,6 +28,31 @@ export function DrainDialog({ actions: requested, ...common }: DrainDialogProps)
     return [{ ...first, scaleUpFirst }, ...rest.map((each) => ({ ...each, scaleUpFirst }))]
   }, [baseActions, scaleUpFirst])
   const title = useNodeActionTitle(common.connectionId, actions)
+  const [isLater, setLater] = useState(false)
+  const [serviceToMove, setServiceToMove] = useState<string | null>(null)
+  const [startedMoves, setStartedMoves] = useState<readonly Operation[]>([])
+  const nodes = actions.map(({ node }) => node)
+  const moves = useDrainMoves(common.connectionId, nodes, startedMoves)
+  // Switching between the two forms removes the focused button, and the dialog sets the focus only when it opens.
+  useDidUpdate(
+    () => document.querySelector<HTMLElement>('[role="dialog"] [data-autofocus]')?.focus(),
+    [serviceToMove],
+  )
+  if (serviceToMove !== null) {
+    return (
+      <MoveDialog
+        {...common}
+        action={{ kind: 'service.move', service: serviceToMove, node: '' }}
+        draining={nodes}
+        onClose={() => setServiceToMove(null)}
+        onAccepted={(operations) => {
+          const others = startedMoves.filter(({ target }) => target.name !== serviceToMove)
+          setStartedMoves([...others, ...operations])
+          setServiceToMove(null)
+        }}
+      />
+    )
+  }
   return (
     <ActionForm
       {...common}
@@ -31,6 +60,8 @@ export function DrainDialog({ actions: requested, ...common }: DrainDialogProps)
       confirm={title}
       provisional={title}
       hasField={false}
+      held={moves.isRunning && !isLater}
+      onLater={setLater}
       onRecheck={() => setBaseActions(withoutPreconditions(baseActions))}
     >
       {({ preview }) => (
@@ -44,6 +75,7 @@ export function DrainDialog({ actions: requested, ...common }: DrainDialogProps)
               onChange={(event) => setScaleUpFirst(event.currentTarget.checked)}
             />
           )}
+          {!isLater && <DrainMoves {...moves} onMove={setServiceToMove} />}
         </>
       )}
     </ActionForm>

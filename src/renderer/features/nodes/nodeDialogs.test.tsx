@@ -7,11 +7,12 @@ import { describe, expect, it, vi } from 'vitest'
 import type { Client } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionInput } from '../../../shared/actions/index.ts'
-import type { ActionPreview } from '../../../shared/model/operation.ts'
+import type { ActionPreview, Operation } from '../../../shared/model/operation.ts'
 import type { ClusterChange } from '../../../shared/model/cluster.ts'
 import type { ConnectionSummary } from '../../../shared/model/cluster.ts'
 import { ApiProvider } from '../../api/ApiProvider.tsx'
 import { change, connection, node, service, task } from '../../../testing/renderer/apiFixtures.ts'
+import { sampleOperation } from '../../../testing/shared/samples.ts'
 import { createLiveApi } from '../../api/liveApi.ts'
 import { liveValue } from '../../api/liveValue.ts'
 import type { TransportStatus } from '../../api/transportStatus.ts'
@@ -63,6 +64,7 @@ function open(
   actions: readonly [ActionInput, ...ActionInput[]],
   respond: (action: ActionInput) => ActionPreview,
   state: Partial<ClusterChange> = {},
+  operations: readonly Operation[] = [],
 ) {
   const run = vi.fn((asked: ActionRequest) => Promise.resolve(asked))
   const previewMock = vi.fn(async ({ action }: ActionRequest) => respond(action))
@@ -71,7 +73,7 @@ function open(
   const client = {
     connections: { watch: () => openStream([{ connection: connection(), glance: summary }]) },
     cluster: { watch: () => openStream(change({ reset: true, ...state })) },
-    actions: { watch: () => openStream(), preview: previewMock, run },
+    actions: { watch: () => openStream({ reset: true, operations, removed: [] }), preview: previewMock, run },
   } as unknown as Client
   // Notifications are stored outside React, so they would leak between tests.
   notifications.clean()
@@ -178,6 +180,28 @@ describe('draining', () => {
       { node: 'n2', together: ['n3'] },
       { node: 'n3', together: ['n2'] },
     ])
+  })
+  it('offers to move services with local data, and waits for a running move', async () => {
+    const data = { written: ['files'], localVolumes: ['files'], hostPaths: [] }
+    const services = ['db', 'wiki', 'web'].map((id) =>
+      service({ id, name: id, ...(id !== 'web' && { data }) }),
+    )
+    const tasks = services.map(({ id }) => task({ id, serviceId: id, nodeId: 'n3' }))
+    const move = sampleOperation({
+      action: { kind: 'service.move', service: 'db', node: 'node1', stackFile: true },
+      target: { kind: 'service', id: 'db', name: 'db' },
+      state: 'running',
+    })
+    open(
+      [{ kind: 'node.drain', node: 'n3' }],
+      () => preview(),
+      { nodes: [node({ id: 'n3' })], services, tasks },
+      [move],
+    )
+    await screen.findByText('2 tasks move.')
+    await screen.findByRole('status', { name: 'Moves' })
+    expect(screen.getByRole('button', { name: /^Move/ })).toHaveTextContent('Move wiki…')
+    expect(await button('Drain node3')).toBeDisabled()
   })
 })
 

@@ -10,10 +10,11 @@ import {
   IconPlugConnected,
   IconRefresh,
   IconTag,
+  IconTransfer,
   IconTrash,
 } from '@tabler/icons-react'
 import { useNavigate } from 'react-router'
-import type { Service } from '../../../shared/model/service.ts'
+import { hasMovableData, type Service } from '../../../shared/model/service.ts'
 import { address } from '../../api/addresses.ts'
 import { useTasksOfService } from '../../api/cluster.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
@@ -27,7 +28,7 @@ import { openPortDialog } from '../forwards/OpenPortDialog.tsx'
 import { ServiceTerminalButton } from '../terminals/TerminalButton.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { getRequiredAccess, useBlocked } from '../actions/useBlocked.ts'
 import { useBackUp } from '../backups/useBackUp.tsx'
 import {
   toImageAction,
@@ -114,6 +115,8 @@ function MoreActions({ service, connectionId }: ServiceHeaderProps) {
   const backUp = useBackUp()
   const scopeReason = useStacksBlock()
   const blocked = useBlocked()
+  const move = { kind: 'service.move', service: service.name, node: '' } as const
+  const cannotMove = useBlocked(getRequiredAccess([move]))
   const tasks = useTasksOfService(service.id).filter((task) => task.phase === 'running')
   return (
     <Menu position="bottom-end">
@@ -151,6 +154,15 @@ function MoreActions({ service, connectionId }: ServiceHeaderProps) {
         >
           Back up…
         </Menu.Item>
+        {hasMovableData(service) && (
+          <Menu.Item
+            disabled={cannotMove !== null}
+            leftSection={<IconTransfer size={15} stroke={1.6} aria-hidden />}
+            onClick={() => act(move)}
+          >
+            Move to another node…
+          </Menu.Item>
+        )}
         <Menu.Item
           color="red"
           disabled={blocked !== null}

@@ -1,0 +1,72 @@
+// Moves a service to another node together with its local volumes.
+import { Group, Select, TextInput } from '@mantine/core'
+import { useState } from 'react'
+import type { ActionInput } from '../../../shared/actions/index.ts'
+import { ClusterContext, nodeOf, serviceOf, useCluster, useLiveCluster } from '../../api/cluster.ts'
+import type { ActionFormProps } from '../actions/ActionForm.tsx'
+import { DraftActionForm } from '../actions/DraftActionForm.tsx'
+import { useFreeDisk } from '../stacks/templates/useFreeDisk.ts'
+import { listMoveTargets } from './moveTargets.ts'
+
+interface MoveDialogProps extends Pick<
+  ActionFormProps,
+  'connectionId' | 'onTitle' | 'onClose' | 'onAccepted'
+> {
+  /** If `node` is empty, the user chooses the node. */
+  readonly action: Extract<ActionInput, { readonly kind: 'service.move' }>
+  /** The IDs or hostnames of the nodes that the user is about to drain. */
+  readonly draining?: readonly string[]
+}
+
+export function MoveDialog(props: MoveDialogProps) {
+  const store = useLiveCluster(props.connectionId)
+  return <ClusterContext value={store}>{store !== null && <MoveForm {...props} />}</ClusterContext>
+}
+
+function MoveForm({ action, draining = [], ...props }: MoveDialogProps) {
+  const state = useCluster()
+  const service = serviceOf(state, action.service)
+  const targets = listMoveTargets(state.nodes, {
+    tasks: state.tasksByService.get(service?.id ?? '') ?? [],
+    freeDisk: useFreeDisk(),
+    draining,
+  })
+  const available = targets.filter(({ disabled }) => !disabled)
+  const [node, setNode] = useState(
+    action.node === '' && available.length === 1 ? (available[0]?.value ?? '') : action.node,
+  )
+  const [image, setImage] = useState(action.image ?? '')
+  const title = `Move ${service?.name ?? action.service}`
+  return (
+    <DraftActionForm
+      {...props}
+      action={{ ...action, node, image: image.trim() || undefined }}
+      isReady={node !== ''}
+      confirm="Move"
+      provisional={title}
+    >
+      <Group grow align="flex-start">
+        <Select
+          label="Move to"
+          placeholder="Choose a node"
+          data={targets}
+          value={nodeOf(state, node)?.id ?? null}
+          onChange={(id) => setNode(id ?? '')}
+          error={available.length === 0 && 'No other node is available. Add or activate a node first.'}
+          // Choosing a node with Enter must not confirm a preview that is still loading.
+          onKeyDown={(event) => event.key === 'Enter' && event.stopPropagation()}
+          allowDeselect={false}
+          searchable={targets.length > 8}
+          data-autofocus
+        />
+        <TextInput
+          label="Helper image for the copy"
+          placeholder="Automatic"
+          value={image}
+          onChange={(event) => setImage(event.currentTarget.value)}
+          spellCheck={false}
+        />
+      </Group>
+    </DraftActionForm>
+  )
+}

@@ -1,0 +1,29 @@
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { Task } from '../../../shared/model/task.ts'
+import { formatPreciseBytes } from '../../../shared/text/units.ts'
+
+interface MoveContext {
+  readonly tasks: readonly Task[]
+  readonly freeDisk: ReadonlyMap<string, number>
+  readonly draining: readonly string[]
+}
+
+/** The options of the node field. Unavailable nodes come last, with the reason. The preview checks the rest. */
+export function listMoveTargets(nodes: readonly SwarmNode[], context: MoveContext) {
+  return nodes
+    .map((node) => {
+      const reason = findObstacle(node, context)
+      const free = context.freeDisk.get(node.id)
+      const space = free === undefined ? '' : `, ${formatPreciseBytes(free)} free`
+      const label = `${node.hostname}${reason === null ? space : ` (${reason})`}`
+      return { value: node.id, label, disabled: reason !== null }
+    })
+    .toSorted((a, b) => Number(a.disabled) - Number(b.disabled))
+}
+
+function findObstacle({ id, hostname, state, availability }: SwarmNode, { tasks, draining }: MoveContext) {
+  if (tasks.some((task) => task.nodeId === id && task.desiredState === 'running')) return 'current node'
+  if (state !== 'ready') return state
+  if (availability !== 'active') return availability === 'drain' ? 'drained' : 'paused'
+  return draining.includes(id) || draining.includes(hostname) ? 'will be drained' : null
+}
