@@ -79,7 +79,7 @@ function MoveStatus({ operation }: { readonly operation: Operation }) {
   const { status, word } = operationStatus(operation)
   if (error !== null) return <ErrorNotice error={error} title={`${title} failed.`} />
   return (
-    <Group gap={8} wrap="nowrap" align="baseline">
+    <Group gap={8} wrap="nowrap">
       <StatusGlyph status={status} size={14} label={word} />
       <span>
         <b>{title}:</b> {detail || word}
