@@ -6,6 +6,7 @@ import { RETRY_TIMEOUT_MS, unreachableError } from './timeouts.ts'
 import { isTransientError, runFollower } from './follow.ts'
 import type { Follower, FollowStatus } from './follower.ts'
 import type { Engine } from '../docker/engine.ts'
+import { delayAbort } from '../platform/delayAbort.ts'
 import type { StepStatus, StepTools } from './acceptedAction.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
@@ -111,7 +112,10 @@ async function runStep(tracker: StepTracker, index: number, tools: StepTools): P
     tracker.mark(index, 'waiting', '')
     return
   }
-  const limit = step.always === true ? delayAbort(tracker.stop) : { signal: tracker.stop, end: () => {} }
+  const limit =
+    step.always === true
+      ? delayAbort(tracker.stop, CLEANUP_TIMEOUT_MS)
+      : { signal: tracker.stop, end: () => {} }
   try {
     const before = (await step.checkDone?.(tools, limit.signal)) ?? null
     const outcome = before === null ? await consumeStep(tracker, index, tools, limit.signal) : done(before)
@@ -358,25 +362,6 @@ function withStateSummary(error: unknown, stateSummary: string): AppError {
     ...(field === undefined ? {} : { field }),
     ...(details === undefined ? {} : { details }),
   })
-}
-
-/** Returns a signal that aborts some time after `signal`, which gives cleanup steps time to revert their changes. */
-function delayAbort(signal: AbortSignal): { readonly signal: AbortSignal; end(): void } {
-  const delayedController = new AbortController()
-  let timer: NodeJS.Timeout | undefined
-  const startTimer = (): void => {
-    timer = setTimeout(() => delayedController.abort(), CLEANUP_TIMEOUT_MS)
-    timer.unref()
-  }
-  if (signal.aborted) startTimer()
-  else signal.addEventListener('abort', startTimer, { once: true })
-  return {
-    signal: delayedController.signal,
-    end: () => {
-      signal.removeEventListener('abort', startTimer)
-      clearTimeout(timer)
-    },
-  }
 }
 
 const RETRY_DELAY_MS = 1000

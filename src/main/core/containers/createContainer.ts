@@ -4,6 +4,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../docker/engine.ts'
 import { engineRequest } from '../docker/engineRequest.ts'
 import { parseRecord } from '../docker/fieldSchemas.ts'
+import { finishRequest } from '../docker/finishRequest.ts'
 import type { RegistryAuthProvider } from '../images/credentials.ts'
 import { pullImage } from '../images/pullImage.ts'
 
@@ -11,6 +12,7 @@ const createResponseSchema = z.object({ Id: z.string() })
 
 /**
  * POST /containers/create, pulling the image first if necessary. `about` names the container in errors.
+ * If `signal` aborts during the request, the ID is still returned, so that the caller can remove the container.
  * @returns the container ID. Errors: `image.unresolved`, engine errors.
  */
 export async function createContainer(
@@ -25,8 +27,10 @@ export async function createContainer(
 ): Promise<string> {
   const query: Record<string, string> = name === undefined ? {} : { name }
   const request = { method: 'POST', path: '/containers/create', query, body, about } as const
-  const create = async (): Promise<string> =>
-    parseRecord(createResponseSchema, await engineRequest(engine, request, signal), about).Id
+  const create = async (): Promise<string> => {
+    const response = await finishRequest(signal, (limit) => engineRequest(engine, request, limit))
+    return parseRecord(createResponseSchema, response, about).Id
+  }
   try {
     return await create()
   } catch (error) {

@@ -3,6 +3,7 @@ import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
+import { finishRequest } from '../../core/docker/finishRequest.ts'
 import { statPath } from '../tasks/index.ts'
 
 export interface ImageCapabilities {
@@ -28,7 +29,9 @@ export async function detectImageCapabilities(
   const { Config: config } = inspectResponse.parse(await engineRequest(engine, inspectRequest, signal))
   const body = { Image: image, Entrypoint: ['/bin/sh'] }
   const createRequest = { method: 'POST', path: '/containers/create', body, about } as const
-  const { Id: id } = createResponse.parse(await engineRequest(engine, createRequest, signal))
+  const { Id: id } = createResponse.parse(
+    await finishRequest(signal, (limit) => engineRequest(engine, createRequest, limit)),
+  )
   try {
     const hasShell = await pathExists(
       { name: image, node: '', id, isRunning: false, engine },

@@ -28,6 +28,7 @@ import { readFailedTaskLog } from '../apps/index.ts'
 import { resolveImage } from '../../core/images/resolveImage.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { readService } from '../../core/state/read/rawService.ts'
+import { finishRequest } from '../../core/docker/finishRequest.ts'
 import { createNetwork } from '../networks/index.ts'
 import { labelObject, postObject, readObject } from '../secrets/index.ts'
 import { createService } from '../services/index.ts'
@@ -279,18 +280,20 @@ export const add = defineAction<'database.add'>({
             template: false,
             bytes: Buffer.from(password),
           }
-          await postObject(engine, 'secret', secret, signal)
+          await finishRequest(signal, (limit) => postObject(engine, 'secret', secret, limit))
           rollbackSteps.unshift(removeSecretStep(name))
         }
         if (newNetwork !== null) {
-          await createNetwork(engine, newNetwork, signal)
+          await finishRequest(signal, (limit) => createNetwork(engine, newNetwork, limit))
           rollbackSteps.unshift(removeNetworkStep(name))
         }
         const create = {
           kind: 'service.create',
           draft: { ...draft, withRegistryAuth: credentials !== null },
         } as const
-        const { target, warnings } = await createService(engine, create, tools.logins, signal)
+        const { target, warnings } = await finishRequest(signal, (limit) =>
+          createService(engine, create, tools.logins, limit),
+        )
         database.id = target.id ?? name
         rollbackSteps.unshift(removeServiceStep(database))
         if (retained === null) rollbackSteps.push(removeVolumeStep({ volume, node }, tools))

@@ -177,6 +177,7 @@ describe.skipIf(!hasLab)('databases of an app, on the lab', { timeout: 600_000 }
       dockerOn(1, 'service', 'scale', '-d', `${writer}=1`)
       const refused = await lab.until(disturbed, ({ state }) => state !== 'running')
       expect(refused.error?.message, formatOperation(refused)).toMatch(/store-writer/)
+      expect(remainingResources(), formatOperation(refused)).not.toContain(`${service}-17`)
 
       const setPassword = (password: string): string =>
         sql(`ALTER ROLE app PASSWORD '${password}'`, 'user=app')

@@ -14,7 +14,12 @@ import { getFreeDiskBytes, type NewServer } from '../backups/index.ts'
 import { pullImage } from '../../core/images/pullImage.ts'
 import { imageOf, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { prepareImage, staleValueError } from '../services/index.ts'
-import { createVolume, restartServicesStep, stopServiceStep } from '../storage/index.ts'
+import {
+  createVolume,
+  describeLeftoverVolume,
+  restartServicesStep,
+  stopServiceStep,
+} from '../storage/index.ts'
 import { clientsOf, clientsToStop, readClients, withClientsStopped } from './databaseClients.ts'
 import { copyDatabase } from './copyDatabase.ts'
 import { layoutOf, volumeOf, withData } from './databaseSpec.ts'
@@ -258,6 +263,7 @@ export const upgrade = defineAction<'database.raise'>({
           stage = 'volume'
         }
         yield* removeVolumeStep({ volume, node }, tools).run(stepTools, signal)
+        stage = 'nothing'
         return { state: 'done', detail: `${volume} was removed` }
       },
     }
@@ -277,7 +283,9 @@ export const upgrade = defineAction<'database.raise'>({
           ? [
               `${name} may run ${newVersion} on the unverified volume ${volume}, while its data is unchanged in ${oldData.volume}; to check it, run: docker service ps ${name}`,
             ]
-          : [],
+          : stage === 'volume'
+            ? [`The new volume ${volume} may remain on ${node.hostname}`]
+            : [],
       closing: {
         done: () => `${name} runs ${newVersion} with ${summary}`,
         describeState: () =>
@@ -285,7 +293,7 @@ export const upgrade = defineAction<'database.raise'>({
             ? `${name} runs ${newVersion}`
             : stage === 'switch'
               ? `The data of ${name} is unchanged in ${oldData.volume}; switch to that volume on the ${record.app} page`
-              : `${name} still runs ${oldVersion}, with all its data`,
+              : `${name} still runs ${oldVersion}, with all its data${stage === 'volume' ? `. ${describeLeftoverVolume(volume, [node.hostname])}` : ''}`,
       },
     })
   },

@@ -19,6 +19,7 @@ export { listNodeContainers, listNodeVolumes, type EngineContainer } from './nod
 export { passwordFingerprint } from './passwordFingerprint.ts'
 export { pinStore, type PinStore } from './pinStore.ts'
 export { readVolumes, type ReadVolumesDeps } from './readVolumes.ts'
+export { describeLeftoverVolume } from './leftoverVolume.ts'
 export { assertNotMounted } from './removeVolumes.ts'
 export { groupByVolume, readServiceMounts, volumeMounts, type ServiceMounts } from './serviceMounts.ts'
 export { getVolumeLocation, compareLocations, type DriverConfig } from './volumeLocation.ts'

@@ -306,6 +306,16 @@ describe('a migration with a copy', () => {
     expect(volumes).toEqual(new Set(['data']))
   })
 
+  it('reports a new volume that cannot be removed', async () => {
+    copy = { Status: 'exited', ExitCode: 1 }
+    const error = await runMigration(migration, ({ detail }) => {
+      if (detail === 'Copying data to data-2') containers = [{ Id: 'c1', State: 'running' }]
+    })
+    expect(error).toMatchObject({
+      message: expect.stringMatching(/data-2 could not be removed from node1.*docker volume rm data-2/),
+    })
+  })
+
   it('reports a file that would be overwritten, and restores everything', async () => {
     copy = { Status: 'exited', ExitCode: 82 }
     printed = 'taken site\r\n'

@@ -20,6 +20,7 @@ import { getVolumeLocation } from './volumeLocation.ts'
 import { checkShareTarget } from './shareTarget.ts'
 import { pinServiceStep, restartServicesStep, stopServiceStep, type StoppedService } from './stopServices.ts'
 import { volumeExistsError, type NodeRef } from './checkVolumeName.ts'
+import { describeLeftoverVolume } from './leftoverVolume.ts'
 import { createVolume, listVolumeContainers, removeVolume, type VolumeContainer } from './volumeApi.ts'
 
 /** Changes nothing until the first step runs. Errors: `data.atRisk` if `copy` is omitted, or any `planMigration` error. */
@@ -36,7 +37,7 @@ export async function migrateVolume(action: MigrateAction, context: ActionContex
     ...(getVolumeLocation(plan.newVolume) === null ? [] : [testTargetStep(plan, action, tools)]),
     ...plan.stops.map((service) => stopServiceStep(service, tools.replicaJournal)),
     ...plan.holds.map((service) => pinServiceStep(service, tools.replicaJournal)),
-    ...copySteps(plan, action, tools),
+    ...copySteps(plan, action, tools, (warning) => warnings.add(warning)),
     ...plan.services.map(({ id, name: service, move }) =>
       moveServiceStep(
         { id, name: service },
@@ -71,7 +72,7 @@ export async function migrateVolume(action: MigrateAction, context: ActionContex
             `${formatList(moved) || pluralize(0, 'service')} ${moved.length === 1 ? 'uses' : 'use'} ${name} now`,
           ),
     describeState: () => {
-      if (moved.length === 0) return `No service was moved; ${volume} is still in use`
+      if (moved.length === 0) return withWarnings(`No service was moved; ${volume} is still in use`)
       const rest =
         moved.length < total
           ? `the others still use ${volume}`
@@ -200,6 +201,7 @@ function copySteps(
   plan: MigrationPlan,
   { volume: from, image = '' }: MigrateAction,
   tools: Pick<ActionTools, 'nodeHost' | 'logins'>,
+  warn: (warning: string) => void,
 ): Step[] {
   const { copies, newVolume: to, keepRunning, stops } = plan
   const createdOn: NodeRef[] = []
@@ -236,11 +238,14 @@ function copySteps(
 
   async function removeCreated(): Promise<void> {
     const timeout = AbortSignal.timeout(CLEANUP_TIMEOUT_MS)
-    // Ignore failures. A leftover volume is reported as a name conflict on the next attempt.
-    await Promise.allSettled(
+    const results = await Promise.allSettled(
       createdOn.map(async ({ id }) =>
         removeVolume(await (await tools.nodeHost(id, timeout)).engine(timeout), to.name, true, timeout),
       ),
     )
+    const hostnames = createdOn
+      .filter((_, index) => results[index]?.status === 'rejected')
+      .map(({ hostname }) => hostname)
+    if (hostnames.length > 0) warn(describeLeftoverVolume(to.name, hostnames))
   }
 }

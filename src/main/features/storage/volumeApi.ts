@@ -4,6 +4,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { parseList, parseRecord, text } from '../../core/docker/fieldSchemas.ts'
+import { finishRequest } from '../../core/docker/finishRequest.ts'
 import { copyLabel } from './copyData.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
@@ -64,16 +65,9 @@ export async function createVolume(engine: Engine, spec: VolumeSpec, signal: Abo
       hint: 'Choose another name, or migrate that volume.',
     })
   }
-  await engineRequest(
-    engine,
-    {
-      method: 'POST',
-      path: '/volumes/create',
-      body: { Name: spec.name, Driver: spec.driver, DriverOpts: spec.options, Labels: spec.labels },
-      about: `volume ${spec.name}`,
-    },
-    signal,
-  )
+  const body = { Name: spec.name, Driver: spec.driver, DriverOpts: spec.options, Labels: spec.labels }
+  const request = { method: 'POST', path: '/volumes/create', body, about: `volume ${spec.name}` } as const
+  await finishRequest(signal, (limit) => engineRequest(engine, request, limit))
   return true
 }
 

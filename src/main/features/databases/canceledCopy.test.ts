@@ -1,0 +1,35 @@
+import { Readable } from 'node:stream'
+import { expect, it, onTestFinished } from 'vitest'
+import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
+import { loadDatabase } from '../backups/index.ts'
+import { createVolume } from '../storage/index.ts'
+
+/** The signal aborts after Docker has received a create request and before Docker responds. */
+async function cancelDuringCreate() {
+  const cancel = new AbortController()
+  const fake = await fakeEngine(({ method, path }) => {
+    if (method === 'GET') return { status: 404, body: { message: 'not found' } }
+    if (path.endsWith('/create')) cancel.abort()
+    return { body: { Id: 'server' } }
+  })
+  onTestFinished(() => fake.close())
+  return { engine: fake.engine, requests: fake.requests, signal: cancel.signal }
+}
+
+it('removes a temporary server that was being created during the cancel', async () => {
+  const { engine, requests, signal } = await cancelDuringCreate()
+  const volume = { name: 'cache-8', folder: '/data' }
+  const server = { kind: 'redis', image: 'redis:8', volume, env: [], args: [], user: null } as const
+  const dump = { data: Readable.from([]), bytes: 0 }
+  await expect(loadDatabase(engine, server, dump, () => Promise.resolve(null), signal)).rejects.toThrow(
+    /cancel/i,
+  )
+  expect(requests.at(-1)).toMatchObject({ method: 'DELETE', path: '/containers/server' })
+})
+
+it('reports a volume that was being created during the cancel as created', async () => {
+  const { engine, signal } = await cancelDuringCreate()
+  expect(
+    await createVolume(engine, { name: 'cache-8', driver: 'local', options: {}, labels: {} }, signal),
+  ).toBe(true)
+})
