@@ -1,21 +1,7 @@
 // Backs up a real volume to a real S3 server.
-import { hasS3Server, type S3Server, startS3Server } from '../../../src/testing/backups/s3Fixture.ts'
-import { test as base, expect } from '../../fixtures/cluster.ts'
+import { enterS3Destination, expect, test } from '../../fixtures/s3.ts'
 import { waitUntilRunning } from '../../fixtures/docker.ts'
 import { ActionDialog } from '../../pages/actionDialog.ts'
-
-const test = base.extend<{ s3: S3Server }>({
-  s3: [
-    async ({}, provide, info) => {
-      info.skip(!hasS3Server, 'needs SeaweedFS: install micromamba or set SEAWEEDFS_PATH')
-      const server = await startS3Server()
-      await provide(server)
-      await server.stop()
-    },
-    // The first run installs SeaweedFS.
-    { timeout: 10 * 60_000 },
-  ],
-})
 
 test(
   'an encrypted backup to S3 restores the same data',
@@ -46,12 +32,7 @@ test(
     const screen = await cluster.open('storage/+backups')
     const dialog = new ActionDialog(screen.page)
     await screen.button('Back up uploads').click()
-    await dialog.root.getByText('S3 storage').click()
-    await dialog.field('Name').fill('offsite')
-    await dialog.field('Address').fill(s3.place.url)
-    await dialog.field('Bucket').fill(s3.place.bucket)
-    await dialog.field('Access key').fill(s3.place.accessKey)
-    await dialog.root.getByLabel('Secret key', { exact: true }).fill(s3.secretKey)
+    await enterS3Destination(dialog, s3)
     await dialog.root.getByRole('switch', { name: /^Encrypt backups/ }).press('Space')
     await dialog.root.getByLabel('Passphrase', { exact: true }).fill('correct horse battery staple')
     await dialog.root

@@ -127,7 +127,9 @@ describe('a service with a local volume on a lost node', () => {
     ['removed', []],
   ])('is offered a restore first if the node is %s', (_, others) => {
     const remedies = remediesOf(db, ...others)
-    expect(remedies[0]?.button.does).toEqual({ open: 'restore', name: 'db' })
+    const scope = { kind: 'node', node: others[0]?.id ?? 'node2' }
+    expect(remedies[0]?.button.does).toEqual({ kind: 'cluster.rebuild', scope })
+    expect(remedies[1]?.button.does).toEqual({ open: 'restore', name: 'db' })
     expect(remedies.at(-1)).toMatchObject({
       button: { does: { kind: 'service.edit' } },
       detail: expect.stringContaining('empty volume db'),

@@ -2,6 +2,7 @@
 // matches first and suggests fixes.
 import { byName } from '../text/naturalSort.ts'
 import { labelKeyOf, meetsConstraints } from './constraintMatch.ts'
+import { findPinnedNode } from './lostNode.ts'
 import type { ActionInput } from '../actions/index.ts'
 import type { SwarmNode } from '../model/node.ts'
 import type { Service } from '../model/service.ts'
@@ -151,11 +152,21 @@ function suggestRemedies(
     ? ` On another node, the service starts with an empty volume ${volumes.join(', ')}.`
     : ''
   const allowed = candidates.filter(({ node }) => meetsConstraints(node, service.constraints))
+  const pinnedNode = findPinnedNode(service)
   const isNodeLost =
-    allowed.length === 0
-      ? service.constraints.some((each) => /^node\.(?:hostname|id)\s*==/i.test(each))
-      : allowed.every(({ node }) => node.state === 'down')
+    allowed.length === 0 ? pinnedNode !== undefined : allowed.every(({ node }) => node.state === 'down')
   if (hasData && isNodeLost) {
+    const lostNode = allowed[0]?.node.id ?? pinnedNode
+    if (allowed.length <= 1 && lostNode !== undefined)
+      found.push({
+        title: `Restore everything from ${allowed[0]?.node.hostname ?? lostNode}`,
+        detail:
+          'If the node is lost for good, restore its newest backups on another node and move its services there.',
+        button: {
+          label: 'Restore everything…',
+          does: { kind: 'cluster.rebuild', scope: { kind: 'node', node: lostNode } },
+        },
+      })
     found.push({
       title: 'Restore the service’s data on another node',
       detail: `The volume ${volumes.join(', ')} stays on its original node. Restore a backup on another node to move the service there.`,

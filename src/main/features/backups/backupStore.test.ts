@@ -139,6 +139,12 @@ test('encrypts if the destination has a passphrase, and decrypts only with that 
   await destinations.save({ name: 'again', place, passphrase: 'correct horse' }, true, signal)
 }, 300_000)
 
+test('rejects a location without encrypted backups if a restore requires them', async () => {
+  const draft = { name: 'old', place: { kind: 'folder', path: folder }, requireBackups: true } as const
+  await expect(destinations.save(draft, true, signal)).rejects.toMatchObject({ field: 'place.path' })
+  expect(() => destinations.find('old')).toThrow('no backup destination')
+})
+
 test('leaves no files if the source fails, the backup is canceled or the folder is missing', async () => {
   async function* broken(): AsyncIterable<Uint8Array> {
     yield randomBytes(1_000_000)

@@ -92,7 +92,13 @@ export class Destinations {
         field: 'passphrase',
         hint: 'To use another passphrase, add a destination with another folder.',
       })
-    await this.#testAccess(place, credentials, known === null ? passphrase : null, signal)
+    await this.#testAccess(
+      place,
+      credentials,
+      known === null ? passphrase : null,
+      draft.requireBackups === true,
+      signal,
+    )
     const saved = { name: draft.name, place, encrypted: passphrase !== null || previous?.encrypted === true }
     store.save({ ...previous, ...saved, seenAt: previous?.seenAt ?? null, problem: null })
     await secrets.saveAll(owners.destination(draft.name), credentials)
@@ -205,6 +211,7 @@ export class Destinations {
     location: BackupLocation,
     credentials: EndpointSecrets,
     newPassphrase: string | null,
+    requireBackups: boolean,
     signal: AbortSignal,
   ): Promise<void> {
     const name = randomUUID()
@@ -213,6 +220,10 @@ export class Destinations {
       const place = this.#createStorage(location, credentials, name, true)
       // List first, because some servers create a missing bucket on the first write.
       await place.list('swarmdeck-test', signal)
+      if (requireBackups && !(await place.list('', signal)).some((file) => file.path.endsWith('.age')))
+        throw new AppError('backup.notFound', 'This location has no encrypted backups.', {
+          hint: 'Enter the same location, including the folder, that the backups were saved to.',
+        })
       await place.write(path, toStream(name), signal)
       const files = await place.list('swarmdeck-test', signal)
       const read = await buffer(place.read(path, signal))

@@ -4,6 +4,7 @@ import type { ActionInput } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { ClusterContext } from '../../api/cluster.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
+import { RebuildForm } from '../backups/rebuild/RebuildForm.tsx'
 import { ActivateDialog } from '../nodes/ActivateDialog.tsx'
 import { DrainDialog } from '../nodes/DrainDialog.tsx'
 import { RebalanceDialog } from '../nodes/RebalanceDialog.tsx'
@@ -74,6 +75,7 @@ export function ActionDialog({ connectionId, actions, onTitle, onClose }: Action
     return <RollbackDialog {...common} action={first} />
   }
   if (first.kind === 'node.role' && rest.length === 0) return <RoleDialog {...common} action={first} />
+  if (first.kind === 'cluster.rebuild') return <RebuildForm {...common} scope={first.scope} />
   if (first.kind === 'cluster.rebalance' && rest.length === 0) {
     return <RebalanceDialog {...common} action={first} />
   }

@@ -23,6 +23,7 @@ import { backupColumns } from './backupColumns.tsx'
 import { hasSizeWarning, idOf, findLastGoodBackup, stateOrder, getDataStatus } from './backupLabels.ts'
 import { DefinitionList } from './DefinitionList.tsx'
 import { openDestinations } from './DestinationsDialog.tsx'
+import { RebuildButton } from './rebuild/RebuildButton.tsx'
 import { openRemoveBackups } from './RemoveBackupsDialog.tsx'
 import { openRestore } from './RestoreDialog.tsx'
 import { UnsupportedMounts } from './UnsupportedMounts.tsx'
@@ -131,6 +132,7 @@ export function BackupsPage() {
           >
             Destinations…
           </Button>
+          <RebuildButton />
           <DisabledReason reason={blocked}>
             <Button
               leftSection={<IconArchive size={14} stroke={1.6} aria-hidden />}

@@ -10,6 +10,7 @@ import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { SimpleTable, type SimpleColumn } from '../../ui/SimpleTable.tsx'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
+import { RebuildButton } from './rebuild/RebuildButton.tsx'
 import classes from './Backups.module.css'
 
 interface Row extends DefinitionSummary {
@@ -49,8 +50,11 @@ const columns: readonly SimpleColumn<Row>[] = [
     label: 'Actions',
     unlabelled: true,
     align: 'right',
-    render: ({ destination, path, paths, name }) => (
+    render: ({ destination, path, paths, name, stack }) => (
       <span className={classes.rowActions}>
+        <RebuildButton size="xs" preset={{ stack: stack ?? undefined, backup: { destination, path } }}>
+          Restore…
+        </RebuildButton>
         <ActionButton size="xs" action={{ kind: 'backup.testDefinition', destination, path, name }}>
           Test…
         </ActionButton>

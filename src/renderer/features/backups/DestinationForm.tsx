@@ -23,10 +23,13 @@ import { hostKeyOf } from '../connections/sshErrorDetails.ts'
 import { JumpFields } from '../connections/JumpFields.tsx'
 import { useSecretStorageNote } from '../connections/secretStorageNote.ts'
 import dialog from '../connections/Dialog.module.css'
+import classes from './Backups.module.css'
 
 export interface DestinationFormProps {
   /** Null when adding a destination. */
   readonly destination: DestinationState | null
+  /** The destination must already hold encrypted backups. They verify the passphrase, so it is entered only once. */
+  readonly isForRestore?: boolean
   readonly onSaved: (name: string) => void
   readonly onCancel: () => void
 }
@@ -58,13 +61,19 @@ interface DestinationValues {
 
 type TextField = 'path' | 'url' | 'region' | 'bucket' | 'folder' | 'accessKey'
 
-export function DestinationForm({ destination, onSaved, onCancel }: DestinationFormProps) {
+export function DestinationForm({
+  destination,
+  isForRestore = false,
+  onSaved,
+  onCancel,
+}: DestinationFormProps) {
   const client = useClient()
   const secretStorageNote = useSecretStorageNote()
   const isNew = destination === null
+  const isEncrypted = destination?.encrypted === true
   const form = useFormState({
-    initial: toFormValues(destination),
-    validate: (values) => validateValues(values, destination),
+    initial: { ...toFormValues(destination), encrypts: isForRestore && !isEncrypted },
+    validate: (values) => validateValues(values, destination, isForRestore),
     showErrors: 'onSubmit',
     normalize: (values) => ({ ...values, ssh: expandForm(values.ssh) }),
     toFieldErrors: ({ code, field, message, hint }) =>
@@ -75,16 +84,24 @@ export function DestinationForm({ destination, onSaved, onCancel }: DestinationF
   const { values: formValues, errors, failure, set } = form
   const { kind } = formValues
   const save = async (draft: Draft) => {
-    const saved = await client.backups.saveDestination({ ...draft, isNew })
+    const saved = await client.backups.saveDestination({
+      ...draft,
+      isNew,
+      ...(isForRestore && { requireBackups: true }),
+    })
     onSaved(saved.name)
   }
   const renderTextField = (field: TextField, label: string, placeholder: string) => (
     <TextInput label={label} placeholder={placeholder} {...form.text(field)} {...plainText} />
   )
   const hostKey = failure?.code === 'ssh.hostKeyUnknown' ? hostKeyOf(failure) : null
-  const isEncrypted = destination?.encrypted === true
   return (
     <form className={dialog.form} onSubmit={form.onSubmit(save)} noValidate>
+      {isForRestore && (
+        <p className={classes.intro}>
+          Enter the destination that holds the backups. You see a plan before the cluster changes.
+        </p>
+      )}
       {isNew && (
         <SegmentedControl
           aria-label="Destination type"
@@ -153,14 +170,18 @@ export function DestinationForm({ destination, onSaved, onCancel }: DestinationF
           {renderTextField('region', 'Region', 'us-east-1')}
         </>
       )}
-      {!isEncrypted && <Switch label="Encrypt backups with a passphrase" {...form.checkbox('encrypts')} />}
+      {!isEncrypted && !isForRestore && (
+        <Switch label="Encrypt backups with a passphrase" {...form.checkbox('encrypts')} />
+      )}
       {(formValues.encrypts || isEncrypted) && (
         <PasswordInput
           label="Passphrase"
           description={
             isEncrypted
               ? 'The passphrase cannot be changed, because existing backups need it. Enter it again if Swarmdeck no longer has it saved.'
-              : 'Store the passphrase in a safe place. Without it, these backups cannot be restored.'
+              : isForRestore
+                ? 'The passphrase that the backups were encrypted with.'
+                : 'Store the passphrase in a safe place. Without it, these backups cannot be restored.'
           }
           placeholder={isEncrypted ? 'Leave empty to keep the saved one' : ''}
           {...form.text('passphrase')}
@@ -168,7 +189,7 @@ export function DestinationForm({ destination, onSaved, onCancel }: DestinationF
           visibilityToggleButtonProps={{ 'aria-label': 'Show the passphrase' }}
         />
       )}
-      {formValues.encrypts && (
+      {formValues.encrypts && !isForRestore && (
         <PasswordInput
           label="Repeat the passphrase"
           {...form.text('repeatedPassphrase')}
@@ -189,7 +210,7 @@ export function DestinationForm({ destination, onSaved, onCancel }: DestinationF
       )}
       <DialogFooter
         onCancel={onCancel}
-        submitLabel={isNew ? 'Add destination' : 'Save'}
+        submitLabel={isForRestore ? 'Find backups' : isNew ? 'Add destination' : 'Save'}
         isPending={form.isPending}
         note={
           kind === 'folder' && !formValues.encrypts
@@ -228,6 +249,7 @@ function toFormValues(destination: DestinationState | null): DestinationValues {
 function validateValues(
   formValues: DestinationValues,
   destination: DestinationState | null,
+  isForRestore: boolean,
 ): Validated<Draft> {
   const { kind, name, path, url, region, bucket, folder, accessKey, secretKey, passphrase } = formValues
   const previousEndpoint = destination?.place.kind === 'ssh' ? destination.place.endpoint : undefined
@@ -249,7 +271,7 @@ function validateValues(
     const field = toFormField(issuePath.join('.'))
     if (field !== 'ssh') errors[field] ??= message
   }
-  if (formValues.encrypts && formValues.repeatedPassphrase !== passphrase)
+  if (formValues.encrypts && !isForRestore && formValues.repeatedPassphrase !== passphrase)
     errors['repeatedPassphrase'] = 'The passphrases do not match.'
   return parsed.success && Object.keys(errors).length === 0 ? { data: parsed.data } : { errors }
 }

@@ -26,6 +26,7 @@ import { TaskTable } from '../services/TaskTable.tsx'
 import { StoppedTasksToggle } from '../services/StoppedTasksToggle.tsx'
 import { NodeTerminalButton } from '../terminals/TerminalButton.tsx'
 import { InterruptedNodeNotice } from './InterruptedNodeNotice.tsx'
+import { LostNodeNotice } from './LostNodeNotice.tsx'
 import { NodeButtons } from './NodeBulkActions.tsx'
 import { NodeFacts } from './NodeFacts.tsx'
 import { FailureWarningIcon, NodeFailurePanel } from './NodeFailurePanel.tsx'
@@ -93,6 +94,7 @@ function Detail({ node }: { readonly node: SwarmNode }) {
     >
       <InterruptedNodeNotice connectionId={connectionId} node={node} />
       <FindingNotice kind="nodeLeft" id={node.id} />
+      {node.state === 'down' && <LostNodeNotice node={node} />}
       <NodeFacts node={node} tasks={liveTasks} />
       {status === 'bad' && node.message !== '' && <p className={classes.message}>{node.message}</p>}
       <DetailTabs

@@ -13,6 +13,7 @@ import { Panel } from '../../ui/Panel.tsx'
 import { serviceStatus } from '../../ui/status.ts'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
+import { RebuildButton } from '../backups/rebuild/RebuildButton.tsx'
 import classes from './Overview.module.css'
 
 /** nginx is small and serves a page without any configuration. */
@@ -41,6 +42,7 @@ export function FirstSteps({ state }: { readonly state: ClusterSnapshot }) {
           ? 'The swarm is ready. What do you want to run?'
           : 'What do you want to run next?'
       }
+      action={<RebuildButton size="xs" />}
       flush
     >
       <ul className={classes.firstSteps}>

@@ -88,6 +88,12 @@ export const pageButtons: readonly PageButton[] = [
     buttonLabel: 'Restore…',
   },
   {
+    label: 'Restore a cluster…',
+    keywords: 'backup rebuild recover disaster lost stack',
+    page: address.backups,
+    buttonLabel: 'Restore a cluster…',
+  },
+  {
     label: 'Change swarm settings…',
     keywords: 'raft edit history limit',
     page: address.cluster,

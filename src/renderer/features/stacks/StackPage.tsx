@@ -6,6 +6,7 @@ import {
   IconDots,
   IconFileExport,
   IconListCheck,
+  IconRestore,
   IconTrash,
 } from '@tabler/icons-react'
 import { useCallback, useMemo } from 'react'
@@ -27,6 +28,8 @@ import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { DataTable } from '../../ui/table/DataTable.tsx'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
+import { openRebuild } from '../backups/rebuild/openRebuild.tsx'
+import { RebuildButton, useRebuildBlock } from '../backups/rebuild/RebuildButton.tsx'
 import { useBackUp } from '../backups/useBackUp.tsx'
 import { LogsPane } from '../logs/LogsPane.tsx'
 import { MetricsPane } from '../metrics/MetricsPane.tsx'
@@ -69,9 +72,12 @@ export function StackPage() {
         reference={name}
         list={{ to: address.stacks(connection.id), name: 'stacks' }}
         action={
-          <Button component={Link} variant="default" to={address.stackHistory(connection.id, name)}>
-            View history
-          </Button>
+          <>
+            <Button component={Link} variant="default" to={address.stackHistory(connection.id, name)}>
+              View history
+            </Button>
+            <RebuildButton preset={{ stack: name }}>Restore from a backup…</RebuildButton>
+          </>
         }
       />
     )
@@ -137,6 +143,7 @@ function StackHeader({ name, stack, connectionId }: StackHeaderProps) {
   const act = useActionDialog()
   const blocked = useBlocked()
   const backUp = useBackUp()
+  const rebuildBlock = useRebuildBlock()
   const scopeBlock = useStacksBlock()
   const status = stack === null ? null : stackStatus(stack)
   return (
@@ -162,6 +169,7 @@ function StackHeader({ name, stack, connectionId }: StackHeaderProps) {
           >
             Redeploy
           </Button>
+          {stack === null && <RebuildButton preset={{ stack: name }}>Restore from a backup…</RebuildButton>}
           {stack !== null && (
             <>
               <DisabledReason reason={blocked}>
@@ -193,6 +201,13 @@ function StackHeader({ name, stack, connectionId }: StackHeaderProps) {
                     onClick={() => backUp({ kind: 'stack', name })}
                   >
                     Back up…
+                  </Menu.Item>
+                  <Menu.Item
+                    disabled={rebuildBlock !== null}
+                    leftSection={<IconRestore size={15} stroke={1.6} aria-hidden />}
+                    onClick={() => openRebuild(connectionId, { stack: name })}
+                  >
+                    Restore from a backup…
                   </Menu.Item>
                 </Menu.Dropdown>
               </Menu>

@@ -36,7 +36,15 @@ export function ConnectNodesDialog({ connectionId, onClose }: ConnectNodesDialog
   const needsCredentials = unconnected.some(({ login }) => login !== 'connection')
   const isDone = rows !== null && unconnected.length === 0
   return (
-    <Modal opened onClose={onClose} title="Connect nodes" size={820} withCloseButton={false}>
+    <Modal
+      opened
+      onClose={onClose}
+      title="Connect nodes"
+      size={820}
+      withCloseButton={false}
+      // This dialog can open on top of another dialog.
+      zIndex={250}
+    >
       <form
         onSubmit={(event: FormEvent) => {
           event.preventDefault()

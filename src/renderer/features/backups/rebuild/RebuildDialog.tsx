@@ -1,0 +1,216 @@
+// Lets the user choose the destination and the backup from which a cluster or a stack is restored.
+import { Button, Select } from '@mantine/core'
+import { useQuery } from '@tanstack/react-query'
+import { useState } from 'react'
+import type { DestinationState } from '../../../../shared/model/backupOverview.ts'
+import type { DefinitionSummary } from '../../../../shared/model/definitionManifest.ts'
+import { useClient } from '../../../api/ApiProvider.tsx'
+import { useLiveCluster } from '../../../api/cluster.ts'
+import { errorData } from '../../../api/followStream.ts'
+import { AttentionNotice } from '../../../ui/AttentionNotice.tsx'
+import { DisabledReason } from '../../../ui/DisabledReason.tsx'
+import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
+import { DialogFooter } from '../../../ui/form/DialogForm.tsx'
+import { formatList, formatPlural } from '../../../ui/format.ts'
+import { LoadingRows } from '../../../ui/LoadingRows.tsx'
+import { searchableSelectProps } from '../../../ui/searchableSelectProps.ts'
+import { StatusLabel } from '../../../ui/StatusLabel.tsx'
+import { DestinationForm } from '../DestinationForm.tsx'
+import { useDemoDisabledReason } from '../useBackups.ts'
+import {
+  containsStack,
+  findNewerDefinition,
+  formatDefinition,
+  proposeDefinition,
+} from './definitionChoice.ts'
+import { RebuildForm } from './RebuildForm.tsx'
+import classes from './Rebuild.module.css'
+
+export interface RebuildPreset {
+  /** Limits the dialog to this stack. */
+  readonly stack?: string | undefined
+  readonly backup?: { readonly destination: string; readonly path?: string }
+}
+
+interface RebuildDialogProps extends RebuildPreset {
+  readonly connectionId: string
+  readonly onClose: () => void
+}
+
+/** Docker does not allow this character in a stack name. */
+const EVERYTHING = '*'
+
+export function RebuildDialog({ connectionId, stack, backup, onClose }: RebuildDialogProps) {
+  const sources = useSources(connectionId)
+  const swarmId = useLiveCluster(connectionId)?.get().connection.swarmId
+  const demoBlock = useDemoDisabledReason(connectionId)
+  const [choice, setChoice] = useState(backup)
+  const [edited, setEdited] = useState<DestinationState | 'new' | null>(null)
+  const reload = () => void sources.refetch()
+  const disabledFooter = <DialogFooter submitLabel="Restore" onCancel={onClose} disabled />
+  if (sources.isFetching || !sources.isSuccess)
+    return (
+      <div className={classes.form}>
+        {sources.isFetching ? (
+          <LoadingRows label="Reading the backups" rows={3} />
+        ) : (
+          <ErrorNotice
+            error={errorData(sources.error)}
+            title="The backups could not be read."
+            onRetry={reload}
+          />
+        )}
+        {disabledFooter}
+      </div>
+    )
+
+  const { destinations } = sources.data
+  const definitions = sources.data.definitions.filter((each) => containsStack(each, stack))
+  const name = (choice ?? proposeDefinition(definitions, swarmId, stack))?.destination
+  const destination = destinations.find((each) => each.name === name) ?? destinations[0]
+  if (edited !== null || destination === undefined)
+    return (
+      <DestinationForm
+        destination={edited === 'new' ? null : edited}
+        isForRestore
+        onSaved={(saved) => {
+          setChoice({ destination: saved })
+          setEdited(null)
+          reload()
+        }}
+        onCancel={() => (destination === undefined ? onClose() : setEdited(null))}
+      />
+    )
+
+  const offered = definitions.filter((each) => each.destination === destination.name)
+  const definition =
+    offered.find(({ path }) => path === choice?.path) ?? proposeDefinition(offered, swarmId, stack)
+  const { problem } = destination
+  const unreadable = destinations
+    .filter((each) => each !== destination && each.problem !== null)
+    .map((each) => each.name)
+  return (
+    <div className={classes.form}>
+      <div className={classes.destination}>
+        <Select
+          label="Destination"
+          data={destinations.map((each) => each.name)}
+          value={destination.name}
+          onChange={(next) => next !== null && setChoice({ destination: next })}
+          autoFocus
+        />
+        <DisabledReason reason={demoBlock}>
+          <Button variant="default" onClick={() => setEdited(destination)}>
+            {destination.encrypted ? 'Edit…' : 'Enter passphrase…'}
+          </Button>
+        </DisabledReason>
+        <DisabledReason reason={demoBlock}>
+          <Button variant="default" onClick={() => setEdited('new')}>
+            Add…
+          </Button>
+        </DisabledReason>
+      </div>
+      {unreadable.length > 0 && (
+        <StatusLabel status="warn">
+          {formatList(unreadable, 2)} could not be read, and may have newer backups
+        </StatusLabel>
+      )}
+      {problem !== null && (
+        <ErrorNotice error={problem} title={`${destination.name} could not be read.`} onRetry={reload} />
+      )}
+      {problem === null && definition === undefined && (
+        <AttentionNotice
+          tone="warn"
+          title={`${destination.name} has no backup that can recreate ${stack === undefined ? 'a cluster' : `stack ${stack}`}`}
+        >
+          Services are saved when you back up a stack or all data to a destination with a passphrase. You can
+          restore individual volumes and databases on the Backups page.
+        </AttentionNotice>
+      )}
+      {definition === undefined ? (
+        disabledFooter
+      ) : (
+        <BackupFields
+          connectionId={connectionId}
+          stack={stack}
+          offered={offered}
+          definition={definition}
+          onChoose={(path) => setChoice({ destination: destination.name, path })}
+          onClose={onClose}
+        />
+      )}
+    </div>
+  )
+}
+
+function useSources(connectionId: string) {
+  const client = useClient()
+  return useQuery({
+    queryKey: ['rebuildSources', connectionId],
+    queryFn: async ({ signal }) => {
+      const saved = await client.backups.destinations({ connectionId }, { signal })
+      // Each destination is listed separately, so that a failed listing is not mistaken for an empty destination.
+      const destinations = await Promise.all(
+        saved.map((each) =>
+          client.backups.definitions({ connectionId, destination: each.name }, { signal }).then(
+            (definitions) => ({ ...each, definitions, problem: null }),
+            (error: unknown) => ({ ...each, definitions: [], problem: errorData(error) }),
+          ),
+        ),
+      )
+      return { destinations, definitions: destinations.flatMap(({ definitions }) => definitions) }
+    },
+    // The proposed backup must not change while the user reads its plan.
+    staleTime: 'static',
+    gcTime: 0,
+  })
+}
+
+interface BackupFieldsProps extends Omit<RebuildDialogProps, 'backup'> {
+  readonly offered: readonly DefinitionSummary[]
+  readonly definition: DefinitionSummary
+  readonly onChoose: (path: string) => void
+}
+
+function BackupFields({ stack: presetStack, offered, definition, onChoose, ...form }: BackupFieldsProps) {
+  const [selection, setSelection] = useState(EVERYTHING)
+  const fixedStack = presetStack ?? definition.stack
+  const stack = fixedStack ?? (selection === EVERYTHING ? undefined : selection)
+  // A chosen stack stays selected in a backup that lacks it, so that the restore never widens unnoticed.
+  const stacks = [...new Set([...definition.stacks, ...(stack === undefined ? [] : [stack])])]
+  const source = { destination: definition.destination, copy: definition.path }
+  const newer = findNewerDefinition(offered, definition, stack)
+  return (
+    <>
+      <div className={classes.backup}>
+        <Select
+          label="Backup"
+          data={offered.map((each) => ({ value: each.path, label: formatDefinition(each) }))}
+          value={definition.path}
+          onChange={(path) => path !== null && onChoose(path)}
+          {...searchableSelectProps}
+        />
+        <Select
+          label="What to restore"
+          data={[
+            { value: EVERYTHING, label: `Everything (${formatPlural(definition.serviceCount, 'service')})` },
+            ...stacks.map((name) => ({ value: name, label: `Stack ${name}` })),
+          ]}
+          value={stack ?? EVERYTHING}
+          onChange={(next) => next !== null && setSelection(next)}
+          disabled={fixedStack !== null}
+          {...searchableSelectProps}
+        />
+      </div>
+      {newer !== undefined && (
+        <StatusLabel status="warn">A newer backup exists: {formatDefinition(newer)}</StatusLabel>
+      )}
+      <RebuildForm
+        // Another swarm can use the same secret names for other values.
+        key={definition.swarmId}
+        {...form}
+        scope={stack === undefined ? { kind: 'cluster', ...source } : { kind: 'stack', ...source, stack }}
+      />
+    </>
+  )
+}

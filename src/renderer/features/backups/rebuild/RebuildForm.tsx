@@ -1,0 +1,93 @@
+// The node mapping, missing secrets and plan for restoring a cluster, a stack or everything from a lost node.
+import { useQuery } from '@tanstack/react-query'
+import { useState } from 'react'
+import type { ActionOf } from '../../../../shared/actions/index.ts'
+import { useClient } from '../../../api/ApiProvider.tsx'
+import { errorData } from '../../../api/followStream.ts'
+import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
+import { DialogFooter } from '../../../ui/form/DialogForm.tsx'
+import { formatList } from '../../../ui/format.ts'
+import { LoadingRows } from '../../../ui/LoadingRows.tsx'
+import { StatusLabel } from '../../../ui/StatusLabel.tsx'
+import { DraftActionForm } from '../../actions/DraftActionForm.tsx'
+import { MissingSecrets } from './MissingSecrets.tsx'
+import { NodeMapping } from './NodeMapping.tsx'
+import { UnconnectedNodes } from './UnconnectedNodes.tsx'
+import classes from './Rebuild.module.css'
+
+interface RebuildFormProps {
+  readonly connectionId: string
+  readonly scope: ActionOf<'cluster.rebuild'>['scope']
+  readonly onTitle?: (title: string) => void
+  readonly onClose: () => void
+}
+
+export function RebuildForm({ scope, ...form }: RebuildFormProps) {
+  const { connectionId, onClose } = form
+  const client = useClient()
+  const proposal = useQuery({
+    queryKey: ['rebuildProposal', connectionId, scope],
+    queryFn: ({ signal }) => client.rebuild.propose({ connectionId, scope }, { signal }),
+    // The mapping must not change after the user has checked it.
+    staleTime: 'static',
+    gcTime: 0,
+  })
+  const [chosenNodes, setChosenNodes] = useState<ReadonlyMap<string, string>>(new Map())
+  const [values, setValues] = useState<ReadonlyMap<string, string>>(new Map())
+  if (proposal.data === undefined)
+    return (
+      <div className={classes.form}>
+        {proposal.isFetching ? (
+          <LoadingRows label="Reading the backup" rows={3} />
+        ) : (
+          <ErrorNotice error={errorData(proposal.error)} onRetry={() => void proposal.refetch()} />
+        )}
+        <DialogFooter submitLabel="Restore" onCancel={onClose} disabled />
+      </div>
+    )
+
+  const { nodes, secrets } = proposal.data
+  const mapping = new Map(
+    nodes.flatMap(({ key, proposed }) => {
+      const nodeId = chosenNodes.get(key) ?? proposed
+      return nodeId === null ? [] : [[key, nodeId] as const]
+    }),
+  )
+  const names = secrets.map(({ name }) => name)
+  const entered = [...values].filter(([name, value]) => names.includes(name) && value !== '')
+  const missing = names.filter((name) => !values.get(name))
+  // The fields are outside the form, so that pressing Enter in a list cannot start the restore.
+  return (
+    <div className={classes.form}>
+      <NodeMapping
+        connectionId={connectionId}
+        oldNodes={nodes}
+        mapping={mapping}
+        onChange={(key, nodeId) => setChosenNodes(new Map(chosenNodes).set(key, nodeId))}
+      />
+      <UnconnectedNodes connectionId={connectionId} nodeIds={[...mapping.values()]} />
+      <MissingSecrets
+        secrets={secrets}
+        values={values}
+        onChange={(name, value) => setValues(new Map(values).set(name, value))}
+      />
+      <DraftActionForm
+        {...form}
+        action={{
+          kind: 'cluster.rebuild',
+          scope,
+          nodes: Object.fromEntries(mapping),
+          secrets: Object.fromEntries(entered),
+        }}
+        masked={{ secrets: entered.map(([name]) => name) }}
+        confirm="Restore"
+        held={missing.length > 0}
+        hasField={false}
+      >
+        {missing.length > 0 && (
+          <StatusLabel status="warn">Enter a value for {formatList(missing, 2)} to continue</StatusLabel>
+        )}
+      </DraftActionForm>
+    </div>
+  )
+}

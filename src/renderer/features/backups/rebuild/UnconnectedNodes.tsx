@@ -1,0 +1,32 @@
+// A new installation may not know the workers' host keys or credentials, which it needs to load their data.
+import { ClusterContext, useLiveCluster } from '../../../api/cluster.ts'
+import { formatList } from '../../../ui/format.ts'
+import { StatusLabel } from '../../../ui/StatusLabel.tsx'
+import { ConnectNodesButton } from '../../nodes/connect/ConnectNodesButton.tsx'
+import { useNodeLinks } from '../../nodes/useNodeLinks.ts'
+import classes from '../Backups.module.css'
+
+interface UnconnectedNodesProps {
+  readonly connectionId: string
+  readonly nodeIds: readonly string[]
+}
+
+export function UnconnectedNodes({ connectionId, nodeIds }: UnconnectedNodesProps) {
+  const store = useLiveCluster(connectionId)
+  const { links } = useNodeLinks(connectionId)
+  if (store === null) return null
+  const hostnames = store
+    .get()
+    .nodes.filter(({ id }) => nodeIds.includes(id) && links?.get(id)?.state.state === 'failed')
+    .map(({ hostname }) => hostname)
+  return (
+    <ClusterContext value={store}>
+      <div className={classes.inlineRow}>
+        {hostnames.length > 0 && (
+          <StatusLabel status="warn">Swarmdeck cannot connect to {formatList(hostnames, 3)}</StatusLabel>
+        )}
+        <ConnectNodesButton connectionId={connectionId} size="xs" hidden={hostnames.length === 0} />
+      </div>
+    </ClusterContext>
+  )
+}

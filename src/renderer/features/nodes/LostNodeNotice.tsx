@@ -1,0 +1,32 @@
+// Offers to restore the data of a node that is down.
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import { isWaitingForNode } from '../../../shared/swarm/lostNode.ts'
+import { useCluster } from '../../api/cluster.ts'
+import { AttentionNotice } from '../../ui/AttentionNotice.tsx'
+import { formatList } from '../../ui/format.ts'
+import { ActionButton } from '../actions/ActionButton.tsx'
+import classes from '../actions/FindingNotice.module.css'
+
+export function LostNodeNotice({ node }: { readonly node: SwarmNode }) {
+  const affected = useCluster().services.filter((service) => isWaitingForNode(service, node))
+  if (affected.length === 0) return null
+  return (
+    <div className={classes.notice}>
+      <AttentionNotice
+        tone="warn"
+        title={`The data of ${formatList(
+          affected.map(({ name }) => name),
+          3,
+        )} is unavailable`}
+        actions={
+          <ActionButton action={{ kind: 'cluster.rebuild', scope: { kind: 'node', node: node.id } }}>
+            Restore everything from {node.hostname}…
+          </ActionButton>
+        }
+      >
+        If you can start {node.hostname} again, no data is lost. Otherwise, restore its newest backups on
+        another node.
+      </AttentionNotice>
+    </div>
+  )
+}
