@@ -127,6 +127,8 @@ export interface PinJournal {
 export interface ReplicaJournal {
   note(task: { readonly id: string; readonly name: string; readonly from: number; readonly to: number }): void
   forget(serviceId: string): void
+  /** Returns the original replica count if an operation has changed it temporarily. */
+  readonly findOriginal?: ((serviceId: string) => number | undefined) | undefined
   /** Temporary placement constraints that make stopped services restart on the same nodes. */
   readonly pins?: PinJournal | undefined
 }

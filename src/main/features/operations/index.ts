@@ -62,6 +62,7 @@ export function createOperationsFeature(
       replicaJournal: {
         note: (task: Parameters<ReplicaJournal['note']>[0]) => replicaStore.save(id, task),
         forget: (serviceId: string) => replicaStore.remove(id, serviceId),
+        findOriginal: (serviceId: string) => replicaStore.findOriginal(id, serviceId),
         pins: pins.journal(id),
       },
     }),

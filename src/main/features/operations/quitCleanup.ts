@@ -24,6 +24,7 @@ export class ScaledServices {
   recording(journal: ReplicaJournal): ReplicaJournal {
     return {
       pins: journal.pins,
+      findOriginal: journal.findOriginal,
       note: (service) => {
         journal.note(service)
         this.restarted.delete(service.id)

@@ -21,6 +21,7 @@ export interface AbandonedReplicaChange extends ReplicaChange {
 export interface ReplicaChangeStore {
   save(connectionId: string, change: ReplicaChange): void
   remove(connectionId: string, serviceId: string): void
+  findOriginal(connectionId: string, serviceId: string): number | undefined
   /** Entries whose process has exited. */
   abandoned(): AbandonedReplicaChange[]
 }
@@ -52,6 +53,13 @@ export function createReplicaChangeStore(
         database
           .prepare('DELETE FROM second_tasks WHERE connection_id = ? AND service_id = ?')
           .run(connectionId, serviceId)
+      }),
+    findOriginal: (connectionId, serviceId) =>
+      withStoreErrors('read a temporary replica count', () => {
+        const found = database
+          .prepare('SELECT * FROM second_tasks WHERE connection_id = ? AND service_id = ?')
+          .get(connectionId, serviceId)
+        return row.optional().parse(found)?.usual
       }),
     abandoned: () =>
       withStoreErrors('read the temporary replica counts', () =>

@@ -2,11 +2,13 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
 import { afterAll, assert, beforeAll, expect, test } from 'vitest'
 import { getRequiredRole } from '../../../../shared/actions/index.ts'
 import { decodeDefinition } from '../../../../testing/definitionFile.ts'
 import { startFastClock } from '../../../../testing/fastClock.ts'
 import { connectTestApp, formatOperation, type LabApp } from '../../../../testing/lab/labApp.ts'
+import { createReplicaChangeStore } from '../../operations/replicaChangeStore.ts'
 import { DEMO_PASSPHRASE } from '../demoEncryption.ts'
 import { isDataPath, isManifestPath } from '../manifests.ts'
 import { contentPath } from './definitionPaths.ts'
@@ -82,6 +84,29 @@ test(
       { lostCount: 1, tested: { missingCount: 1 } },
       { tested: { missingCount: 1 } },
     ])
+  },
+  TIMEOUT_MS,
+)
+
+test(
+  'saves the original replica count of a service that another operation has scaled',
+  async () => {
+    const { folder, backUp } = await setUp('scaled', 'auth')
+    const { app, connectionId, context } = demo
+    const service = (await app.handlers.services.list({ connectionId }, context)).find(
+      ({ name }) => name === 'auth_db',
+    )
+    assert(service)
+    const database = new DatabaseSync(join(app.home, 'data', 'swarmdeck.db'))
+    const journal = createReplicaChangeStore(database)
+    journal.save(connectionId, { id: service.id, name: service.name, from: 7, to: 0 })
+    const { path } = await backUp()
+    journal.remove(connectionId, service.id)
+    database.close()
+    const { services } = await decodeDefinition(join(folder, path), DEMO_PASSPHRASE)
+    expect(services.find(({ id }) => id === service.id)?.spec).toMatchObject({
+      Mode: { Replicated: { Replicas: 7 } },
+    })
   },
   TIMEOUT_MS,
 )

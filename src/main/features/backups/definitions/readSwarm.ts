@@ -63,6 +63,11 @@ const pluck = (items: unknown, key: string): string[] =>
 export const secretIdsOf = (service: SavedObject): string[] =>
   pluck(containerField(service, 'Secrets'), 'SecretID')
 
+const withReplicas = (spec: Json, replicas: number | undefined): Json =>
+  replicas === undefined || !getPath(spec, 'Mode', 'Replicated')
+    ? spec
+    : withPath(spec, ['Mode', 'Replicated', 'Replicas'], replicas)
+
 function withoutConstraints(spec: Json, removed: readonly unknown[] = []): Json {
   if (removed.length === 0) return spec
   const path = ['TaskTemplate', 'Placement', 'Constraints']
@@ -89,8 +94,11 @@ export async function readSwarm(stack: string | null, context: ActionContext): P
     .filter((each) => isInScope(each) && getPath(each.spec, 'Labels', scratchLabel) === undefined)
     .map((each) => ({
       ...each,
-      // Another operation may have pinned the service temporarily.
-      spec: withoutConstraints(each.spec, tools.replicaJournal.pins?.get(each.id)?.constraints),
+      // Another operation may have pinned or stopped the service temporarily.
+      spec: withoutConstraints(
+        withReplicas(each.spec, tools.replicaJournal.findOriginal?.(each.id)),
+        tools.replicaJournal.pins?.get(each.id)?.constraints,
+      ),
       nodeIds: [...new Set(tasks.get(each.id)?.flatMap(({ nodeId }) => nodeId ?? []))],
     }))
   const networkIds = services.flatMap(({ spec }) =>
@@ -102,8 +110,10 @@ export async function readSwarm(stack: string | null, context: ActionContext): P
   const unlistedIds = [...new Set(networkIds)].filter((id) => !listed.some((each) => each.id === id))
   const configIds = services.flatMap((each) => pluck(containerField(each, 'Configs'), 'ConfigID'))
   return {
-    nodes: [...state.nodes.values()].map(
-      ({ id, hostname, role, availability, address, os, architecture, labels }) => ({
+    // A node that rejoins leaves a down entry with the same hostname, and lookups by hostname take the first match.
+    nodes: [...state.nodes.values()]
+      .sort((a, b) => Number(b.state === 'ready') - Number(a.state === 'ready'))
+      .map(({ id, hostname, role, availability, address, os, architecture, labels }) => ({
         id,
         hostname,
         role,
@@ -112,8 +122,7 @@ export async function readSwarm(stack: string | null, context: ActionContext): P
         os,
         architecture,
         labels,
-      }),
-    ),
+      })),
     services,
     networks: [
       ...select(listed, networkIds),
