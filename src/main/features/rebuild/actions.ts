@@ -63,7 +63,13 @@ const rebuild = defineAction<'cluster.rebuild', RebuildTools>({
   },
   run: async (request, context) => {
     const { connection } = context.tools
-    const { steps, result, risks, mapping, missingSecrets } = await planRebuild(request, context)
+    const { steps, result, risks, mapping, missingSecrets, hasNoEffect } = await planRebuild(request, context)
+    if (hasNoEffect === true)
+      throw new AppError(
+        'engine.conflict',
+        'Nothing was restored, because everything in this backup still exists.',
+        { hint: 'To replace the data of a service, restore its backup in place on the Backups page.' },
+      )
     // The action of an earlier operation has masked values, which must never become secrets.
     const masked = rebuildCluster.withoutSecrets(request).secrets
     const missing = missingSecrets
@@ -80,7 +86,16 @@ const rebuild = defineAction<'cluster.rebuild', RebuildTools>({
         hint: 'Wait for it to finish, or stop it.',
       })
     const journal = context.tools.rebuildJournal()
-    journal.record({ nodes: Object.fromEntries(mapping.map(({ from, to }) => [from.id, to.id])) })
+    const scopeKey =
+      request.scope.kind === 'node'
+        ? (mapping[0]?.from.id ?? '')
+        : request.scope.kind === 'stack'
+          ? `stack ${request.scope.stack}`
+          : 'cluster'
+    journal.record({
+      scopes: [scopeKey],
+      nodes: Object.fromEntries(mapping.map(({ from, to }) => [from.id, to.id])),
+    })
     const lost = request.scope.kind === 'node' ? mapping[0]?.from : undefined
     const scope: RebuildScope = lost === undefined ? request.scope : { kind: 'node', node: lost.hostname }
     const action = { ...request, scope, secrets: {}, acceptDataLoss: undefined }
@@ -103,7 +118,7 @@ const rebuild = defineAction<'cluster.rebuild', RebuildTools>({
       onStart: () => void running.add(connection.id),
       onEnd: (state) => {
         running.delete(connection.id)
-        if (state === 'converged') journal.finish()
+        if (state === 'converged') journal.finish(scopeKey)
       },
     }
   },

@@ -80,6 +80,11 @@ export function describePlan(
         'Jobs that run again',
         findNames(({ spec }) => spec.Mode.ReplicatedJob ?? spec.Mode.GlobalJob),
       ),
+      ...describeList(
+        'warn',
+        'Services that were saved with 0 replicas and stay stopped',
+        findNames(({ spec }) => spec.Mode.Replicated?.Replicas === 0),
+      ),
       ...placements,
       ...describeList(
         'warn',

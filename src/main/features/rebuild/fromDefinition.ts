@@ -83,11 +83,23 @@ export async function readDefinitionSource(
         ...node,
         data: definition.data.filter(({ nodeId }) => nodeId === node.id).map(({ name }) => name),
       }))
-      .sort((a, b) => a.hostname.localeCompare(b.hostname)),
+      // A node that rejoined is listed twice. Hostnames map through the first entry, which must be the one with the data.
+      .sort((a, b) => a.hostname.localeCompare(b.hostname) || b.data.length - a.data.length),
     missingSecrets,
     plan: async (mapping) => {
       const plan = await planDefinition(inventory, mapping, context)
-      return { ...describePlan(plan, tools), risks: plan.data.risks, steps: createSteps(plan, tools) }
+      const hasOriginals = definition.services.every(
+        (saved) => isTemporary(saved) || live.services.some(({ id }) => id === saved.id),
+      )
+      const hasNoEffect =
+        hasOriginals &&
+        plan.objects.count + plan.rules.length + plan.stacks.length + plan.data.restores.length === 0
+      return {
+        ...describePlan(plan, tools),
+        hasNoEffect,
+        risks: plan.data.risks,
+        steps: createSteps(plan, tools),
+      }
     },
   }
 }
@@ -125,15 +137,19 @@ async function planDefinition(inventory: Inventory, mapping: NodeMapping, contex
       archive: archive && { ...archive, destination },
     }
   })
-  // A stack that has services keeps its current files.
+  const swarmId = state.info?.swarmId ?? ''
+  // A running stack keeps its current files. If only the computer was lost, the stack gets its saved files back.
+  const lacksFiles = (stack: string): boolean =>
+    swarmId === definition.swarmId && tools.stacks.revisions.list(swarmId, stack).length === 0
   const stacks = definition.stacks.filter(
-    ({ name, revisions }) => revisions.length > 0 && !live.services.some(({ stack }) => stack === name),
+    ({ name, revisions }) =>
+      revisions.length > 0 && (!live.services.some(({ stack }) => stack === name) || lacksFiles(name)),
   )
   const rules = planRules(definition, mapping, destination, tools)
   return {
     ...inventory,
     ...rules,
-    swarmId: state.info?.swarmId ?? '',
+    swarmId,
     mapping,
     objects,
     data,

@@ -14,7 +14,7 @@ import { createBatchReader } from '../../core/actions/watchServiceUpdate.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { imageOf, readService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { labelsOf } from '../apps/index.ts'
-import type { StoredBackup } from '../backups/index.ts'
+import { findSizeDrops, type StoredBackup } from '../backups/index.ts'
 import { canonicalizeSpec, changeService } from '../services/index.ts'
 import { movedSpec } from '../storage/index.ts'
 import { checkServiceStep } from './checkServices.ts'
@@ -65,7 +65,7 @@ export async function readLostNodeSource(reference: string, context: RebuildCont
     backups.filter(({ kind, name }) =>
       kind === 'volume'
         ? name === volume
-        : users.some((user) => user.name === name && user.database?.mount?.source === volume),
+        : users.some((user) => user.name === name && user.database?.dumpedVolume === volume),
     )
   const lost = findLostNode(reference, state, (service) =>
     service.data.localVolumes.flatMap((volume) => findBackups(volume, [service])),
@@ -194,7 +194,22 @@ async function planReplacement(loss: Loss, node: SwarmNode, context: RebuildCont
     title: `Restore everything from ${lost.hostname}?`,
     intro: `Restores the newest backups from ${lost.hostname} on ${node.hostname}, then starts the services there.`,
     result: `Restored ${pluralize(moves.length, 'service')} and ${pluralize(restores.length, 'volume')} on ${node.hostname}`,
-    risks: loss.services.flatMap((service) => findRisks(service, loss, node)),
+    risks: [
+      ...loss.services.flatMap((service) => findRisks(service, loss, node)),
+      ...restores
+        .filter(({ backup }) =>
+          findSizeDrops(tools.copies.seriesOf(backup)).some(
+            ({ full, small }) =>
+              full !== null && small.createdAt <= backup.createdAt && backup.bytes < full.bytes,
+          ),
+        )
+        .map(({ backup, from, services }) => ({
+          service: services[0] ?? from,
+          volumes: [from],
+          text: `The newest backup of ${backup.name} is empty or much smaller than an earlier backup.`,
+          detail: 'To use the earlier backup, restore it on the Backups page first.',
+        })),
+    ],
     consequences: [
       ...describeList(
         'ok',
@@ -256,7 +271,7 @@ function findRisks(
       service: name,
       volumes: unsaved,
       text: `${name} starts on ${node.hostname} without the data in ${formatList(unsaved)}.`,
-      detail: 'This data has no usable backup from the lost node.',
+      detail: 'This swarm has no usable backup of that data.',
     })
   if ([...state.nodes.values()].some((each) => each.state === 'ready' && meetsConstraints(each, constraints)))
     risks.push({

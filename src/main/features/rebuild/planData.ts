@@ -6,9 +6,11 @@ import type { DataRisk } from '../../../shared/model/dataRisk.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { volumeKind } from '../../../shared/storage/shareOptions.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
+import { formatList } from '../../core/actions/consequence.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { getServiceData } from '../../core/state/records/mountsRecord.ts'
-import type { StoredBackup } from '../backups/index.ts'
+import { labelsOf } from '../apps/index.ts'
+import { backupLabel, type StoredBackup } from '../backups/index.ts'
 import { mountsOf } from '../services/index.ts'
 import type { NodeMapping } from './nodeMapping.ts'
 import { describeList, formatTime } from './rebuildPlan.ts'
@@ -28,6 +30,7 @@ export async function planData(
   { definition, backups, pending, mapping }: DataInput,
   context: RebuildContext,
 ) {
+  const { info, services: liveServices } = await context.tools.clusterState(context.signal)
   const restores: VolumeRestore[] = []
   const risks: DataRisk[] = []
   const locations: Array<{
@@ -67,7 +70,7 @@ export async function planData(
     const saved = definition.volumes.find((each) => each.name === volume && each.nodeId === from.id)
     const kind = saved === undefined ? 'local' : volumeKind(saved.driver, saved.options)
     if (kind === 'nfs' || kind === 'cifs') {
-      shares.push(name)
+      shares.push(volume ?? name)
       continue
     }
     locations.push({ services, oldNodeId: from.id, node })
@@ -103,6 +106,14 @@ export async function planData(
         'Choose a different replacement for each node that had this volume.',
       )
     else {
+      const sharer = [...liveServices.values()].find(
+        (each) => item.services.includes(each.name) && !services.includes(each.name),
+      )
+      if (sharer !== undefined && state === 'absent')
+        addRisk(
+          `${sharer.name} keeps its own ${volume}, so it would no longer share that data.`,
+          `Choose the node of ${sharer.name} as the replacement for ${from.hostname}.`,
+        )
       restores.push({ backup, node, volume, services, labels: saved?.labels ?? backup.volume?.labels ?? {} })
       if (named === undefined && state === 'absent')
         addRisk(
@@ -112,9 +123,36 @@ export async function planData(
       else if (series.some(({ createdAt }) => createdAt > backup.createdAt)) outdated.push(name)
     }
   }
-  const unsaved = pending
-    .flatMap((spec) => getServiceData(mountsOf(spec)).localVolumes)
-    .filter((name) => !definition.data.some(({ volume }) => volume === name))
+  const excluded = new Set(
+    definition.gaps
+      .filter(({ kind, severity }) => kind === 'data' && severity === 'note')
+      .map(({ name }) => name),
+  )
+  const emptyVolumes = new Set<string>()
+  for (const spec of pending) {
+    const service = spec.Name
+    const { localVolumes, hostPaths, written, shares: declaredShares = [] } = getServiceData(mountsOf(spec))
+    const absent = localVolumes.filter((name) => !definition.data.some(({ volume }) => volume === name))
+    const isExcluded = (name: string): boolean =>
+      excluded.has(name) || excluded.has(service) || labelsOf(spec)[backupLabel] === 'false'
+    for (const name of absent.filter(isExcluded)) emptyVolumes.add(name)
+    const unsaved = [...absent, ...hostPaths].filter((name) => !isExcluded(name))
+    if (unsaved.length > 0)
+      risks.push({
+        service,
+        volumes: unsaved,
+        text: `The backup does not have the data of ${service} in ${formatList(unsaved)}.`,
+        detail: 'The service starts without that data, unless its node already has the data.',
+      })
+    const writtenShares = written.filter((name) => shares.includes(name) || declaredShares.includes(name))
+    if (writtenShares.length > 0 && info?.swarmId !== definition.swarmId)
+      risks.push({
+        service,
+        volumes: writtenShares,
+        text: `${service} writes to the same network share as in ${definition.cluster}.`,
+        detail: 'If the original service still runs, stop it first. The share’s backup is not loaded.',
+      })
+  }
   return {
     restores,
     risks,
@@ -133,8 +171,8 @@ export async function planData(
       ),
       ...describeList(
         'warn',
-        'Volumes that are not in the backup',
-        [...new Set(unsaved)],
+        'Volumes that are excluded from backups',
+        [...emptyVolumes],
         'They start empty unless the node already has them.',
       ),
       ...describeList(

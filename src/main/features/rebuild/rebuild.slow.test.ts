@@ -40,14 +40,18 @@ beforeAll(async () => {
   await succeed({ kind: 'backup.create', sources: [], stack: 'auth', destination })
   const [definition] = await app.handlers.backups.definitions({ connectionId }, context)
   scope = { kind: 'stack', stack: 'auth', destination, copy: definition?.path ?? '' }
-  await succeed({ kind: 'stack.remove', stack: 'auth', volumes: [] })
 }, 240_000)
 afterAll(async () => {
   await demo.close()
   rmSync(folder, { recursive: true })
 })
 
+test('does not report success for a stack that still exists', async () => {
+  await expect(demo.run({ kind, scope })).rejects.toMatchObject({ code: 'engine.conflict' })
+}, 120_000)
+
 test('rejects unknown stacks and nodes, and blank or masked secrets', async () => {
+  await succeed({ kind: 'stack.remove', stack: 'auth', volumes: [] })
   await expect(demo.preview({ kind, scope: { ...scope, stack: 'other' } })).rejects.toMatchObject({
     field: 'scope.stack',
   })

@@ -6,6 +6,8 @@ import { owners } from '../../core/store/secrets.ts'
 
 const strings = z.record(z.string(), z.string())
 const progressSchema = z.object({
+  /** Identifies the restores that have started but not succeeded. */
+  scopes: z.array(z.string()).default([]),
   /** New node IDs by old node ID. */
   nodes: strings,
   /** Keyed by `NODE_ID/VOLUME`. `id` is also a label of the volume, and `backup` is the backup's checksum. */
@@ -16,29 +18,35 @@ type Progress = z.infer<typeof progressSchema>
 export function createRebuildJournal({ database, secrets }: Core['store'], connectionId: string) {
   const document = storedDocument(database, `rebuild ${connectionId}`, progressSchema)
   const owner = owners.rebuild(connectionId)
-  const read = (): Progress => document.read() ?? { nodes: {}, volumes: {} }
+  const read = (): Progress => document.read() ?? { scopes: [], nodes: {}, volumes: {} }
   const readLogins = () => strings.parse(JSON.parse(secrets.get(owner) ?? '{}'))
   return {
     read,
-    record: ({ nodes, volumes }: Partial<Progress>): void => {
+    record: ({ scopes = [], nodes, volumes }: Partial<Progress>): void => {
       const before = read()
-      document.write({ nodes: { ...before.nodes, ...nodes }, volumes: { ...before.volumes, ...volumes } })
+      document.write({
+        scopes: [...new Set([...before.scopes, ...scopes])],
+        nodes: { ...before.nodes, ...nodes },
+        volumes: { ...before.volumes, ...volumes },
+      })
     },
     forgetVolume: (key: string): void => {
-      const {
-        nodes,
-        volumes: { [key]: _, ...volumes },
-      } = read()
-      document.write({ nodes, volumes })
+      const { [key]: _, ...volumes } = read().volumes
+      document.write({ ...read(), volumes })
     },
     /** The values of the database secrets that the restore created, by secret ID. Docker never returns them. */
     readLogins,
     saveLogin: (secretId: string, value: string) =>
       secrets.save(owner, 0, JSON.stringify({ ...readLogins(), [secretId]: value })),
     /** Incomplete volumes stay in the journal, so that no later restore starts a service on them. */
-    finish: (): void => {
+    finish: (scope: string): void => {
+      const scopes = read().scopes.filter((each) => each !== scope)
+      if (scopes.length > 0) {
+        document.write({ ...read(), scopes })
+        return
+      }
       const incomplete = Object.entries(read().volumes).filter(([, { isComplete }]) => !isComplete)
-      document.write({ nodes: {}, volumes: Object.fromEntries(incomplete) })
+      document.write({ scopes, nodes: {}, volumes: Object.fromEntries(incomplete) })
       secrets.forgetAll(owner)
     },
   }

@@ -22,6 +22,8 @@ export interface RebuildPlan {
   readonly consequences: readonly Consequence[]
   readonly risks: DataRisk[]
   readonly steps: readonly Step[]
+  /** True if the original services still exist and nothing else is absent. */
+  readonly hasNoEffect?: boolean
   /** The result if every step succeeds. */
   readonly result: string
 }

@@ -54,7 +54,7 @@ export function planObjects(input: ObjectsInput, tools: RebuildTools) {
       ),
     ),
   )
-  const labels = planLabels(input)
+  const { labels, skipped } = planLabels(input)
   const step: Step = {
     title: 'Restore node labels, networks, configs and secrets',
     async *run(steps, signal) {
@@ -117,6 +117,7 @@ export function planObjects(input: ObjectsInput, tools: RebuildTools) {
   )
   const notes = [
     ...describeList('ok', 'Node labels', labelNames),
+    ...describeList('warn', 'Node labels that are not added', skipped, 'They could move existing services.'),
     ...describeList('ok', 'Networks', namesOf(networks)),
     ...describeList('ok', 'Configs', namesOf(configs)),
     ...describeList('ok', 'Secrets', namesOf(known)),
@@ -140,11 +141,12 @@ export function planObjects(input: ObjectsInput, tools: RebuildTools) {
     ),
     ...describeList('warn', 'Unused secrets without a saved value are skipped', namesOf(unknown)),
   ]
-  return { step, volumes, nodes, notes }
+  const count = labels.size + networks.length + configs.length + known.length
+  return { step, volumes, nodes, notes, count }
 }
 
 /** Returns the labels to add, by node ID. A stack gets only the labels that its placement uses. */
-function planLabels({ definition, state, mapping }: ObjectsInput): Map<string, Record<string, string>> {
+function planLabels({ definition, state, mapping }: ObjectsInput) {
   const placements = JSON.stringify(
     definition.services.map(({ spec }) => getPath(spec, 'TaskTemplate', 'Placement')),
   )
@@ -153,13 +155,15 @@ function planLabels({ definition, state, mapping }: ObjectsInput): Map<string, R
     [...state.services.values()].flatMap(({ constraints }) => constraints.map(labelKeyOf)),
   )
   const labels = new Map<string, Record<string, string>>()
+  const skipped: string[] = []
   for (const { from, to } of mapping)
     for (const [key, value] of Object.entries(from.labels)) {
-      if (key.startsWith(imageLabelPrefix) || reserved.has(key) || Object.hasOwn(to.labels, key)) continue
-      if (definition.stack === null || placements.includes(`node.labels.${key}`))
-        labels.set(to.id, { [key]: value, ...labels.get(to.id) })
+      if (key.startsWith(imageLabelPrefix) || Object.hasOwn(to.labels, key)) continue
+      if (definition.stack !== null && !placements.includes(`node.labels.${key}`)) continue
+      if (reserved.has(key)) skipped.push(`${key} on ${to.hostname}`)
+      else labels.set(to.id, { [key]: value, ...labels.get(to.id) })
     }
-  return labels
+  return { labels, skipped }
 }
 
 function overlaps(first: string, second: string): boolean {

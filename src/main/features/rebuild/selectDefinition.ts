@@ -7,6 +7,7 @@ import { getPath, listOf, textOf } from '../../../shared/util/json.ts'
 import { formatList } from '../../core/actions/consequence.ts'
 import { usedObjects } from '../../core/compose/convert/fileObjects.ts'
 import { labelMap } from '../../core/docker/fieldSchemas.ts'
+import { parseImage } from '../../core/docker/imageReference.ts'
 import { mountsOf } from '../services/index.ts'
 
 export function isTemporary({ spec }: SavedObject): boolean {
@@ -72,6 +73,12 @@ export function selectStack(definition: ClusterDefinition, stack: string): Clust
     volumes: definition.volumes.filter(({ name }) => mounted.has(name)),
     data: definition.data.filter(isUsed),
     rules: definition.rules.filter((rule) => listOf(rule['actions']).every(isInStack)),
+    registries: definition.registries.filter(({ server }) =>
+      services.some(
+        ({ spec }) =>
+          parseImage(textOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Image'))).registry === server,
+      ),
+    ),
     gitServers: definition.gitServers.filter(({ server }) =>
       repositories.some((url) => url.startsWith(server)),
     ),
