@@ -56,13 +56,16 @@ has_memory() { [ "$(awk '/^MemAvailable/ {print $2}' /proc/meminfo)" -gt $((8 * 
 # Called once the lab has started. Without LAB_OWNER, the lab keeps running until `lab.sh down`.
 settle() { [ -n "${LAB_OWNER:-}" ] || cp "$LAB/registry.pid" "$LAB/owner"; }
 
-# Removes the lab when its owner exits, so that a killed test run leaves nothing behind.
+# Removes the lab when its owner exits, so that a killed test run leaves nothing behind. Until then, reboots hosts on request.
 guard() {
-  local owner; owner=$(cat "$LAB/owner")
+  local owner node; owner=$(cat "$LAB/owner")
   export LAB
   while alive "$owner"; do
     sleep 2
     [ "$(cat "$LAB/owner" 2>/dev/null)" = "$owner" ] || exit 0       # already removed
+    for node in "$LAB"/node*; do
+      [ ! -e "$node/disk/reboot-requested" ] || (with_lock reboot_host "${node##*/}") || true
+    done
   done
   with_lock sweep_owned "$owner"
 }

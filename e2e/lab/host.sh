@@ -50,6 +50,9 @@ stop_host() {
   rm -f "$LAB/$node/pid"
 }
 
+# Restarts host $1 after its `reboot` command has run.
+reboot_host() { rm "$LAB/$1/disk/reboot-requested" && stop_host "$1" && start_host "$1"; }
+
 # On a very busy computer, dockerd exits after waiting 15 s for containerd, so it is restarted if necessary.
 wait_engine() {
   local try
@@ -72,6 +75,9 @@ host_init() {
   mount -t sysfs sysfs "$root/sys"                      # shows this host's network devices
   mount --rbind /sys/fs/cgroup "$root/sys/fs/cgroup"    # a new sysfs does not include the cgroups
   for dir in run tmp; do mount -t tmpfs tmpfs "$root/$dir"; done; chmod 1777 "$root/tmp"
+  # The hosts share this computer's kernel, so each start gets its own boot ID.
+  cat /proc/sys/kernel/random/uuid >"$root/run/boot_id"
+  mount --bind "$root/run/boot_id" "$root/proc/sys/kernel/random/boot_id"
   mkdir -p "$root/var/lib/docker"
   mount --bind "$LAB/$node/docker" "$root/var/lib/docker"   # overlay2 does not work on overlayfs
   cd "$root"; mkdir -p .machine; pivot_root . .machine; cd /
@@ -125,6 +131,10 @@ AllowStreamLocalForwarding $([ $port = 22 ] && echo yes || echo no)
 AllowTcpForwarding $([ $port = 22 ] && echo yes || echo no)
 CONFIG
   done
+  # This `reboot` hides the real command and never calls the kernel. The lab's guard process restarts the host.
+  mkdir -p "$disk/usr/sbin"
+  printf '#!/bin/sh\nsetsid sh -c "service docker stop; : >/reboot-requested" </dev/null >/dev/null 2>&1 &\n' >"$disk/usr/sbin/reboot"
+  chmod 755 "$disk/usr/sbin/reboot"
   # In a sandbox, root cannot raise limits, so Debian's init script fails at `ulimit`. Patch it now and after installs.
   mkdir -p "$disk/etc/apt/apt.conf.d" "$disk/etc/init.d"
   local fix="sed -i 's/^\\([[:space:]]*ulimit .*[^e]\\)\$/\\1 || true/' /etc/init.d/docker 2>/dev/null || true"

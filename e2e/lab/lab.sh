@@ -12,6 +12,7 @@
 #   lab.sh exec NODE CMD…    run CMD on NODE as root
 #   lab.sh kill NODE         simulate a power loss by killing every process on NODE
 #   lab.sh start NODE        power on again (NODE keeps its disk and its swarm membership)
+#   lab.sh exec NODE reboot   restart only NODE, with a new boot ID (only in a lab with LAB_OWNER)
 #   lab.sh cut NODE / heal NODE   unplug / replug NODE's network cable
 #   lab.sh registry stop|start    stop the registry, or start it again with its images (only in a lab with LAB_OWNER)
 #   lab.sh disk SIZE         mount a file system of SIZE (as in 256m) at $LAB/disk, for tests that fill a disk

@@ -31,6 +31,7 @@ import { createLogsFeature } from './features/logs/index.ts'
 import { createMetricsFeature } from './features/metrics/index.ts'
 import { createNetworksFeature } from './features/networks/index.ts'
 import { createNodesFeature } from './features/nodes/index.ts'
+import { createNodeUpdatesFeature } from './features/nodeUpdates/index.ts'
 import { createOperationsFeature } from './features/operations/index.ts'
 import { createPeopleFeature, type TokenStore } from './features/people/index.ts'
 import { createRebuildFeature } from './features/rebuild/index.ts'
@@ -235,6 +236,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     nodes,
     people,
     alwaysOn,
+    createNodeUpdatesFeature(core, { testNetwork: nodes.testNetwork }),
     createServicesFeature(core),
     createMoveFeature(core, {
       tools: previewTools,

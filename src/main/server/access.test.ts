@@ -146,6 +146,7 @@ describe('an operator', () => {
     expect(kinds.filter((kind) => getRequiredRole({ kind }) === 'admin')).toMatchInlineSnapshot(`
       [
         "node.remove",
+        "node.update",
         "cluster.rebuild",
         "swarm.init",
         "swarm.forceNew",

@@ -79,6 +79,14 @@ export const nodeInspectQuery = (client: Client, connectionId: string, id: strin
     queryFn: ({ signal }) => client.nodes.inspect({ connectionId, node: id }, { signal }),
   })
 
+/** Polling is cheap, because the main process caches the result. */
+export const nodeUpdatesQuery = (client: Client, connectionId: string, id: string) =>
+  queryOptions({
+    queryKey: [...keys.connection(connectionId), 'nodeUpdates', id],
+    queryFn: ({ signal }) => client.nodeUpdates.get({ connectionId, node: id }, { signal }),
+    refetchInterval: 10_000,
+  })
+
 /** The predicted impact of this node failing. Polled, because changes to other nodes do not invalidate the query. */
 export const nodeFailureQuery = (client: Client, connectionId: string, id: string) =>
   queryOptions({

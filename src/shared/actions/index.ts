@@ -55,6 +55,7 @@ const descriptions = [
   nodes.changeRole,
   nodes.drainNode,
   nodes.removeNode,
+  nodes.updateNodes,
   nodes.rebalance,
   nodes.openPort,
   nodes.testOverlay,

@@ -245,3 +245,34 @@ export const testOverlay = describeAction(
     ],
   },
 )
+
+/** Installs operating system updates on one node at a time. */
+export const updateNodes = describeAction(
+  z.object({
+    kind: z.literal('node.update'),
+    /** Default: all nodes. */
+    nodes: z.array(reference).min(1).max(1000).optional(),
+    /** Also installs a new major version of Docker. */
+    dockerMajor: z.boolean().optional(),
+    /** Required to update a manager in a swarm with one or two managers. */
+    acceptQuorumLoss: z.boolean().optional(),
+    /** Drains a node even if its tasks do not fit on other nodes. */
+    acceptDowntime: z.boolean().optional(),
+  }),
+  {
+    role: 'admin',
+    repeats: true,
+    offers: [
+      {
+        on: 'cluster',
+        label: 'Update nodes',
+        keywords: 'upgrade patch reboot apt dnf',
+        toAction: () => ({ kind: 'node.update' }),
+      },
+    ],
+    verb: () => 'Update',
+    labels: () => labelsFor('cluster')('nodes', 'Updating nodes', 'install updates on one node at a time'),
+    // No commands are listed here, because they depend on each node's package manager.
+    commands: () => [],
+  },
+)

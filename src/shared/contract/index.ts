@@ -18,6 +18,7 @@ import { logsContract } from './logs.ts'
 import { metricsContract } from './metrics.ts'
 import { networksContract } from './networks.ts'
 import { nodesContract } from './nodes.ts'
+import { nodeUpdatesContract } from './nodeUpdates.ts'
 import { peopleContract } from './people.ts'
 import { previewsContract, webhooksContract } from './previews.ts'
 import { rebuildContract } from './rebuild.ts'
@@ -38,6 +39,7 @@ export const contract = {
   connections: connectionsContract,
   cluster: clusterContract,
   nodes: nodesContract,
+  nodeUpdates: nodeUpdatesContract,
   services: servicesContract,
   tasks: tasksContract,
   stacks: stacksContract,

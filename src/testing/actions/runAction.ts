@@ -9,6 +9,7 @@ import { databaseActions } from '../../main/features/databases/actions.ts'
 import { imageActions } from '../../main/features/images/actions.ts'
 import { networkActions } from '../../main/features/networks/actions.ts'
 import { nodeActions } from '../../main/features/nodes/actions.ts'
+import { nodeUpdateActions } from '../../main/features/nodeUpdates/actions.ts'
 import { rebuildActions } from '../../main/features/rebuild/actions.ts'
 import { secretActions } from '../../main/features/secrets/actions.ts'
 import { serviceActions } from '../../main/features/services/actions.ts'
@@ -31,6 +32,7 @@ const table = bindTools(
     ...imageActions,
     ...networkActions,
     ...nodeActions,
+    ...nodeUpdateActions,
     ...rebuildActions,
     ...secretActions,
     ...serviceActions,

@@ -7,6 +7,7 @@ import type { AppTools } from '../../main/features/apps/appTools.ts'
 import type { BackupTools } from '../../main/features/backups/backupTools.ts'
 import type { ClusterTools } from '../../main/features/cluster/clusterTools.ts'
 import type { NodeTools } from '../../main/features/nodes/nodeTools.ts'
+import type { UpdateTools } from '../../main/features/nodeUpdates/updateTools.ts'
 import type { RebuildTools } from '../../main/features/rebuild/rebuildTools.ts'
 import type { SetupTools } from '../../main/features/setup/setupTools.ts'
 import type { ProjectTools } from '../../main/features/standalone/projectTools.ts'
@@ -18,6 +19,7 @@ export type AllTools = AlwaysOnTools &
   ClusterTools &
   MoveTools &
   NodeTools &
+  UpdateTools &
   RebuildTools &
   SetupTools &
   ProjectTools
@@ -68,6 +70,13 @@ export function toolsWith(overrides: Partial<AllTools>): AllTools {
       remedy: () => null,
       test: unexpected('a network test'),
       addOverlay: unexpected('a test of the overlay'),
+    },
+    updates: {
+      cache: { read: unexpected('a check for updates'), invalidate: () => {} },
+      server: unexpected('a node update'),
+      testNetwork: unexpected('a network test'),
+      running: new Set(),
+      quitSignal: new AbortController().signal,
     },
     alwaysOn: { preview: unexpected('a move'), start: unexpected('a move') },
     moves: { list: () => [], save: () => {}, release: () => {}, moveBackupHistory: () => {} },

@@ -19,7 +19,7 @@ import {
 } from '../../core/actions/steps.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
 import { runInSlices } from '../../core/jobs/runInSlices.ts'
-import { planDrain, type DrainPlan } from './drainPlan.ts'
+import { planDrain, type DrainPlan, type ScaleUp } from './drainPlan.ts'
 import { drainCommands, assertAvailabilityUnchanged, type DrainAction } from './drainPreview.ts'
 import { readDrainContext } from './drainContext.ts'
 import { waitForOtherNodesStep } from './waitForOtherNodes.ts'
@@ -34,13 +34,14 @@ export async function drainNode(
   action: DrainAction,
   tools: ActionTools,
   signal: AbortSignal,
-): Promise<AcceptedAction> {
+  mayScaleUp: (scaleUp: ScaleUp) => boolean = () => true,
+): Promise<AcceptedAction & { readonly follow: { readonly kind: 'steps' } }> {
   const context = await readDrainContext(engine, await tools.clusterState(signal), action, signal)
   const { node, together } = context
   const { id, hostname, availability: previous } = node
   assertAvailabilityUnchanged(node, action.from)
   const plan = await runInSlices(planDrain(context))
-  const scaleUps = action.scaleUpFirst && previous !== 'drain' ? plan.scaleUps : []
+  const scaleUps = action.scaleUpFirst && previous !== 'drain' ? plan.scaleUps.filter(mayScaleUp) : []
   const isImmediate = previous === 'drain' || (scaleUps.length === 0 && together.size === 0)
   const initialAvailability: Availability = isImmediate ? 'drain' : 'pause'
   if (previous !== initialAvailability)

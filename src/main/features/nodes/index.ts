@@ -8,6 +8,16 @@ import type { NodeTools } from './nodeTools.ts'
 import { nodeActions } from './actions.ts'
 
 export { queryNodes, type NodeQueryResults } from './queryNodes.ts'
+export { readDrainContext } from './drainContext.ts'
+export { drainNode } from './drainNode.ts'
+export {
+  buildPlacementIndex,
+  planDrain,
+  planMoves,
+  type DrainContext,
+  type ServiceMove,
+} from './drainPlan.ts'
+export { isSimulated } from './network/networkMonitor.ts'
 export { changeRoleWithRetry } from './changeRole.ts'
 export { removeTestServices, verifyLabel } from './network/overlay/testService.ts'
 export {
@@ -47,6 +57,7 @@ export function createNodesFeature(
   })
   const nameOf = (id: string): string => clusters.connection(id).name
   return {
+    testNetwork: (connectionId: string) => network.test(connectionId),
     actions: bindTools(nodeActions, (tools): NodeTools => ({
       ...tools,
       network: {

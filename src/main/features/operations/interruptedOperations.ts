@@ -35,6 +35,8 @@ export function getRemainingEffect(operation: Operation, state: ClusterState | n
   if (action.kind === 'app.deploy') return getDeployEffect(action, undo, state)
   if (action.kind === 'alwaysOn.move')
     return { detail: 'Rules stay on this computer unless the host confirms that it received them', undo }
+  if (action.kind === 'node.update')
+    return { detail: 'A node may still be drained. Continue the update to return it to service', undo }
   if (action.kind === 'service.move')
     return {
       detail: `Swarmdeck completes the move if ${action.service} was already switched to ${action.node}, and reverts it otherwise`,

@@ -475,7 +475,7 @@ export class Operations {
   }
 }
 
-/** Returns the changes that the next start cannot revert automatically. Applies only to backup restores. */
+/** Returns the changes that the next start cannot revert automatically. */
 function getUnrevertableChanges({ action, leftovers }: AcceptedAction): readonly string[] | undefined {
-  return action.kind === 'backup.restore' ? leftovers?.() : undefined
+  return action.kind === 'node.update' || action.kind === 'backup.restore' ? leftovers?.() : undefined
 }

@@ -81,6 +81,10 @@ export const routes: readonly Route[] = [
   route('PUT', '/api/swarm/nodes/:node/availability', 'Set the availability of a node', act('node.availability')),
   route('PUT', '/api/swarm/nodes/:node/labels', 'Set the labels of a node', act('node.labels')),
   route('PUT', '/api/swarm/nodes/:node/role', 'Promote or demote a node', act('node.role')),
+  route('GET', '/api/swarm/nodes/:node/updates', 'Get the pending updates of a node', call('nodeUpdates', 'get')),
+  route('GET', '/api/swarm/node-updates', 'List the pending updates of all nodes', call('nodeUpdates', 'list')),
+  route('POST', '/api/swarm/node-updates/check', 'Refresh the package lists of all nodes', call('nodeUpdates', 'check')),
+  route('POST', '/api/swarm/node-updates', 'Update nodes one at a time', act('node.update')),
   route('GET', '/api/swarm/network-test', 'Get the latest network test', nodes.networkTest('network')),
   route('POST', '/api/swarm/network-test', 'Test the network between nodes', nodes.networkTest('testNetwork')),
 

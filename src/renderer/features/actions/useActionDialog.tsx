@@ -6,6 +6,7 @@ import { ClusterContext } from '../../api/cluster.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { RebuildForm } from '../backups/rebuild/RebuildForm.tsx'
 import { ActivateDialog } from '../nodes/ActivateDialog.tsx'
+import { UpdateNodesDialog } from '../nodeUpdates/UpdateNodesDialog.tsx'
 import { DrainDialog } from '../nodes/DrainDialog.tsx'
 import { RebalanceDialog } from '../nodes/RebalanceDialog.tsx'
 import { RemoveNodeDialog } from '../nodes/RemoveNodeDialog.tsx'
@@ -82,6 +83,7 @@ export function ActionDialog({ connectionId, actions, onTitle, onClose }: Action
   if ((first.kind === 'stack.remove' || first.kind === 'app.remove') && rest.length === 0) {
     return <RemoveWithVolumesDialog {...common} action={first} />
   }
+  if (first.kind === 'node.update') return <UpdateNodesDialog {...common} action={first} />
   if (first.kind === 'node.drain') {
     return <DrainDialog {...common} actions={[first, ...rest.filter((each) => each.kind === first.kind)]} />
   }

@@ -30,6 +30,7 @@ const TITLES: Partial<Record<Action['kind'], string>> = {
   'image.prune': 'Free space',
   'image.pull': 'Pull an image',
   'node.drain': 'Drain',
+  'node.update': 'Update nodes',
   'node.availability': 'Set availability',
   'cluster.rebalance': 'Rebalance',
 }
@@ -58,6 +59,8 @@ export function summaryOf(action: Action): string | null {
   if (action.kind === 'service.image')
     return action.newest === undefined ? `To ${action.image}` : IMAGE_POLICIES[action.newest]
   if (action.kind === 'service.exec') return [action.command].flat().join(' ')
+  if (action.kind === 'node.update')
+    return action.nodes === undefined ? 'All nodes' : formatPlural(action.nodes.length, 'node')
   if (action.kind !== 'backup.create') return null
   const retentionLabel = formatPlural(action.keep?.copies ?? 7, 'backup')
   return `${getActionLabels(action).target.name} to ${action.destination}, keeping ${retentionLabel}`.replace(

@@ -150,6 +150,7 @@ export function ruleChoices(cluster: ClusterSnapshot): RuleChoice[] {
     },
     setAvailability('Pause', 'pause'),
     setAvailability('Activate', 'active'),
+    { group: 'Nodes', label: 'Update nodes', create: () => ({ kind: 'node.update' }) },
     {
       group: 'Cluster',
       label: 'Rebalance services',

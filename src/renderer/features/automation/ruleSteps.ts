@@ -98,7 +98,7 @@ export function applyEditedActions(step: RuleStep, edited: readonly Action[]): R
 /** Validates a step. The error key `target` refers to the field that lists its services or nodes. */
 export function validateStep({ template, actions }: RuleStep): FieldErrors {
   if (actions.length === 0) return { target: `Choose a ${'service' in template ? 'service' : 'node'}.` }
-  if ('nodes' in template && template.nodes.length === 0) return { nodes: 'Choose a node.' }
+  if ('nodes' in template && template.nodes?.length === 0) return { nodes: 'Choose a node.' }
   if (template.kind === 'cluster.rebalance' && template.services.length === 0)
     return { services: 'Choose a service.' }
   if (template.kind === 'image.prune' && removesNothing(template)) return { kinds: 'Choose what to remove.' }

@@ -1,6 +1,6 @@
 import { screen, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import type { ClusterMetrics } from '../../../shared/model/metrics.ts'
 import {
   sampleMetrics,
@@ -41,6 +41,9 @@ it('shows node metrics, the reason for missing values and the age of stale value
       },
     ],
   })
+  // The traffic columns fit only in a wide table.
+  const width = vi.spyOn(HTMLElement.prototype, 'clientWidth', 'get').mockReturnValue(1340)
+  onTestFinished(() => width.mockRestore())
   renderCluster(<NodesPage />, { answers: watching(metrics) })
   await screen.findByText('31%')
   const healthy = await cellsOf('node1')

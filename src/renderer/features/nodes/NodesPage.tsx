@@ -12,6 +12,7 @@ import type { Status } from '../../ui/status.ts'
 import type { Facet } from '../../ui/table/column.ts'
 import { currentTasks } from '../../ui/taskPhases.ts'
 import type { RowMenu } from '../../ui/table/RowMenu.tsx'
+import { UpdateNodesButton } from '../nodeUpdates/UpdateNodesButton.tsx'
 import { AddMachinesButton } from '../setup/AddMachinesButton.tsx'
 import { ConnectMissingNodesButton } from './connect/ConnectNodesButton.tsx'
 import { NodesTabs } from './network/NodesTabs.tsx'
@@ -129,6 +130,7 @@ export function NodesPage() {
       create={
         <>
           <TestConnectionsButton connectionId={connection.id} />
+          <UpdateNodesButton />
           <ConnectMissingNodesButton connectionId={connection.id} />
           <RebalanceButton />
           <AddMachinesButton connectionId={connection.id} isPrimary>

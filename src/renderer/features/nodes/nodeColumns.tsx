@@ -19,6 +19,7 @@ import typography from '../../ui/typography.module.css'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { nodeMetricColumns } from '../metrics/metricColumns.tsx'
+import { UpdatesCell } from '../nodeUpdates/UpdatesCell.tsx'
 import { RestartCount } from '../services/RestartCount.tsx'
 import { linkOrder, linkStatus } from './nodeLinkFormat.ts'
 import { formatAvailability, formatLabels, formatRole } from './nodeHelpers.ts'
@@ -148,9 +149,8 @@ export function nodeColumns(connectionId: string, sortMetrics: ThrottledMetrics)
     {
       id: 'engine',
       label: 'Engine',
-      width: 84,
-      priority: 3,
-      hidden: true,
+      width: 72,
+      priority: 2,
       sortBy: ({ node }) => node.engineVersion,
       text: ({ node }) => node.engineVersion,
       cell: ({ node }) => node.engineVersion,
@@ -191,6 +191,13 @@ export function nodeColumns(connectionId: string, sortMetrics: ThrottledMetrics)
           </RowLink>
         )
       },
+    },
+    {
+      id: 'updates',
+      label: 'Updates',
+      width: 128,
+      priority: 1,
+      cell: ({ node }) => <UpdatesCell nodeId={node.id} />,
     },
     {
       id: 'cores',

@@ -24,6 +24,7 @@ export function getRetryAction({ action, target, state }: Operation): ActionInpu
       }
     case 'swarm.backup':
       return { kind: 'swarm.backup', node: target.id ?? action.node }
+    case 'node.update':
     case 'alwaysOn.move':
       return action
     default:

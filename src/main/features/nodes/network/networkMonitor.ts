@@ -222,5 +222,5 @@ function getRetestDelayMs(latest: NetworkTest | null): number {
   return broken.length > 0 ? BROKEN_INTERVAL_MS : Infinity
 }
 
-const isSimulated = ({ engineLabels }: Pick<SwarmNode, 'engineLabels'>): boolean =>
+export const isSimulated = ({ engineLabels }: Pick<SwarmNode, 'engineLabels'>): boolean =>
   engineLabels['swarmdeck.demo'] === 'true'

@@ -1,0 +1,21 @@
+import { expect, test } from '../../fixtures/cluster.ts'
+
+test('updating a node clears its pending updates', async ({ demo }) => {
+  test.slow()
+  await demo.page.setViewportSize({ width: 1440, height: 900 })
+  await demo.goTo('nodes')
+  const row = demo.table('Nodes').rows.filter({ hasText: 'demo-node2' })
+  await expect(row).toContainText('security')
+  await demo.button('Update nodes…').click()
+  await demo.dialog.getByRole('button', { name: 'Check for updates' }).click()
+  await expect(demo.page.getByText('Checked 5 of 5 nodes')).toBeVisible()
+  await demo.dialog.getByPlaceholder('All nodes').click()
+  await demo.page.getByRole('option', { name: 'demo-node2' }).click()
+  await demo.page.keyboard.press('Tab')
+  await demo.dialog.getByRole('checkbox', { name: 'Install a new major version of Docker' }).check()
+  await expect(demo.dialog).toContainText('the Docker socket')
+  await expect(demo.dialog).toContainText('Update demo-node2?')
+  await demo.dialog.getByRole('button', { name: 'Update nodes' }).click()
+  await expect(row).toContainText('None known', { timeout: 90_000 })
+  await demo.operations.expectDone('Updating nodes')
+})

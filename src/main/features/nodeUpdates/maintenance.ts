@@ -1,0 +1,201 @@
+// Takes a node out of service and returns it. Services with local data are pinned, so that they wait for the node.
+import { AppError } from '../../../shared/errors.ts'
+import type { Availability } from '../../../shared/model/node.ts'
+import { isJob } from '../../../shared/model/service.ts'
+import { findPlacementFailure } from '../../../shared/swarm/placement.ts'
+import { formatList } from '../../core/actions/consequence.ts'
+import { runInSlices } from '../../core/jobs/runInSlices.ts'
+import { getNode } from '../../core/state/read/nodes.ts'
+import { listRawServices } from '../../core/state/read/rawServices.ts'
+import { listTasksOf } from '../../core/state/read/tasksByService.ts'
+import { normalizeService } from '../../core/state/records/serviceRecord.ts'
+import {
+  changeNode,
+  drainNode,
+  planDrain,
+  readDrainContext,
+  type DrainContext,
+  type ServiceMove,
+} from '../nodes/index.ts'
+import { refuseFloatingDatabases, staleValueError } from '../services/index.ts'
+import { pinService, returnToNode } from '../storage/index.ts'
+import { logProgress, request, type NodeContext } from './nodeContext.ts'
+import { poll, type Work } from './poll.ts'
+import {
+  assertDrainable,
+  findTaskNodes,
+  getPreviousAvailability,
+  hasLocalData,
+  isNeverReplaced,
+  isUnfinished,
+  RESTORE_LABEL,
+} from './updatePlan.ts'
+
+const SERVICES_TIMEOUT_MS = 15 * 60_000
+
+export interface Workload extends DrainContext {
+  readonly moves: readonly ServiceMove[]
+  /** The number of running tasks that each affected service must regain, by service ID. */
+  readonly expected: ReadonlyMap<string, number>
+}
+
+/** Throws if the node cannot be drained safely. */
+export function readWorkload(context: NodeContext): Work<Workload> {
+  const { node, action, tools } = context
+  return request(context, async (engine, signal) => {
+    const state = await tools.clusterState(signal)
+    const drain = await readDrainContext(engine, state, { node: node.id }, signal)
+    const { moves } = await runInSlices(planDrain(drain))
+    assertDrainable(drain, moves, action)
+    const ids = moves
+      .filter((move) => move.fate !== 'finishes' && !isNeverReplaced(move))
+      .map(({ service }) => service.id)
+    if (tools.caller.ruleId !== undefined)
+      await refuseFloatingDatabases(engine, ids, `Until then, a rule cannot update ${node.hostname}.`, signal)
+    const running = Map.groupBy(
+      drain.tasks.filter(({ phase }) => phase === 'running'),
+      ({ serviceId }) => serviceId,
+    )
+    const countRunning = (id: string) => running.get(id)?.length ?? 0
+    // A service that was already crashing would fail the run for an unrelated reason.
+    const stableIds = ids.filter((id) => state.services.get(id)?.health !== 'crashLooping')
+    const expected = new Map(stableIds.map((id) => [id, countRunning(id)]))
+    if (isUnfinished(node) && node.availability === 'drain') {
+      // An earlier run emptied the node, so the affected services are the services that can start on it again.
+      const waiting = new Set(
+        drain.tasks.filter(({ phase }) => phase === 'pending').map(({ serviceId }) => serviceId),
+      )
+      for (const service of drain.services.values()) {
+        if (
+          expected.has(service.id) ||
+          isJob(service) ||
+          (service.mode.kind !== 'global' && !waiting.has(service.id))
+        )
+          continue
+        if (findPlacementFailure({ ...drain.node, availability: 'active' }, service) === null)
+          expected.set(service.id, countRunning(service.id) + 1)
+      }
+    }
+    return { ...drain, moves, expected }
+  })
+}
+
+/** Sets the availability together with the label that records the previous availability. */
+export async function* setAvailability(context: NodeContext, to: Availability, from: Availability): Work {
+  const { node } = context
+  const previous = getPreviousAvailability(node)
+  yield* request(context, (engine, signal) =>
+    changeNode(
+      engine,
+      node.id,
+      ({ Spec }) => {
+        const current = Spec.Availability ?? 'active'
+        if (current !== from && current !== to)
+          throw staleValueError(`The availability of ${node.hostname}`, from, current)
+        return { ...Spec, Labels: { ...Spec.Labels, [RESTORE_LABEL]: previous }, Availability: to }
+      },
+      signal,
+    ),
+  )
+}
+
+/** Restores the previous availability and removes the label. */
+export async function* endMaintenance(context: NodeContext): Work {
+  const { node } = context
+  yield* request(context, (engine, signal) =>
+    changeNode(
+      engine,
+      node.id,
+      ({ Spec }) => {
+        const Labels = { ...Spec.Labels }
+        delete Labels[RESTORE_LABEL]
+        return { ...Spec, Labels, Availability: getPreviousAvailability(node) }
+      },
+      signal,
+    ),
+  )
+}
+
+/** Returns early if the user stops the run. */
+export async function* emptyNode(context: NodeContext, { moves, tasks, nodes, expected }: Workload): Work {
+  const { node, tools, cluster, stopSignal } = context
+  const journal = tools.replicaJournal.pins
+  if (journal === undefined) throw new AppError('internal', 'Services cannot be pinned without a journal.')
+  for (const { service } of moves.filter(hasLocalData)) {
+    yield logProgress(`${service.name} waits for ${node.hostname}, where its data is`)
+    yield* request(context, (engine, signal) =>
+      pinService(engine, service.id, findTaskNodes(tasks, service.id), { nodes, journal }, signal),
+    )
+  }
+  if (stopSignal.aborted) return
+  // Earlier drains can gather all replicas on one node. A service with a single replica may not tolerate a second task.
+  const { follow } = yield* request(context, (engine, signal) =>
+    drainNode(
+      engine,
+      { kind: 'node.drain', node: node.id, scaleUpFirst: true },
+      tools,
+      signal,
+      ({ from }) => from > 1,
+    ),
+  )
+  for await (const { state, detail } of follow.run(cluster, stopSignal)) {
+    if (state === 'superseded') throw new AppError('engine.conflict', `${detail}.`)
+    yield { detail }
+  }
+  const moved = moves.filter((move) => move.placed > 0 && !hasLocalData(move))
+  try {
+    yield* waitForServices(
+      context,
+      new Map(
+        moved.map((move) => [
+          move.service.id,
+          (expected.get(move.service.id) ?? 0) - move.tasks + move.placed,
+        ]),
+      ),
+      stopSignal,
+    )
+  } catch (error) {
+    if (!stopSignal.aborted) throw error
+  }
+}
+
+export async function* restoreNode(context: NodeContext, { expected, moves }: Workload): Work {
+  const { node, tools, cluster, run, signal } = context
+  const { pins } = tools.replicaJournal
+  const previous = getPreviousAvailability(node)
+  const { availability } = yield* request(context, (engine, each) => getNode(engine, node.id, each))
+  // A paused node accepts no tasks, so the node is active until its services have started.
+  const isTemporary = previous === 'pause' && expected.size + moves.length > 0
+  yield* isTemporary ? setAvailability(context, 'active', availability) : endMaintenance(context)
+  if (previous !== 'drain') {
+    run.nodeState = `${node.hostname} accepts tasks again, but its services have not all started`
+    yield logProgress(`Waiting for the services of ${node.hostname}`)
+    yield* waitForServices(context, expected, signal)
+    if (pins) for (const id of expected.keys()) yield* returnToNode(id, pins, cluster, signal)
+  }
+  if (isTemporary) yield* endMaintenance(context)
+  run.nodeState = null
+}
+
+async function* waitForServices(
+  { cluster }: NodeContext,
+  expected: Workload['expected'],
+  signal: AbortSignal,
+): Work {
+  if (expected.size === 0) return
+  yield* poll('services to start', SERVICES_TIMEOUT_MS, signal, async (each) => {
+    const engine = await cluster.engine(each)
+    const services = (await listRawServices(engine, [...expected.keys()], each)).map(normalizeService)
+    const tasks = await listTasksOf(engine, services, cluster.state().nodes, each)
+    const missing = services.filter(({ id, mode, restart }) => {
+      const started = (tasks.get(id) ?? []).filter(
+        ({ phase }) => phase === 'running' || (phase === 'complete' && restart !== 'any'),
+      )
+      return (
+        started.length <
+        Math.min(expected.get(id) ?? 0, mode.kind === 'replicated' ? mode.replicas : Infinity)
+      )
+    })
+    return missing.length === 0 ? null : formatList(missing.map(({ name }) => name))
+  })
+}

@@ -1,0 +1,100 @@
+// Shell scripts for apt and dnf, and the parser for their output.
+import type { PackageUpdate, PendingUpdates } from '../../../shared/model/nodeUpdates.ts'
+import { shellLine } from '../../../shared/text/shellQuote.ts'
+
+type PackageManager = PendingUpdates['packageManager']
+
+const detectManager = `
+if command -v apt-get >/dev/null && [ -e /etc/debian_version ]; then manager=apt
+elif command -v dnf >/dev/null && [ ! -e /run/ostree-booted ]; then manager=dnf
+else exit 0; fi`
+
+/** By default, both package managers can report success even though a repository is unreachable. */
+export const refreshScript = `${detectManager}
+if [ $manager = apt ]; then apt-get -qq -o APT::Update::Error-Mode=any update
+else dnf -q -y --refresh '--setopt=*.skip_if_unavailable=0' makecache; fi`
+
+/**
+ * Needs neither root nor the network. Debian does not flag a new kernel, and dnf's needs-restarting plugin is optional,
+ * so installation times are compared with the boot time. Only dnf 4 appends a newline to a query format.
+ */
+export const inspectScript = String.raw`${detectManager}
+set -e
+echo "manager $manager"
+echo "boot $(cat /proc/sys/kernel/random/boot_id)"
+flag_if_newer() { awk -v boot="$(sed -n 's/^btime //p' /proc/stat)" '$1 + 0 > boot + 0 { print "reboot" }'; }
+[ ! -e /run/reboot-required ] || echo reboot
+case $(readlink "/proc/$(cat /run/docker.pid 2>/dev/null)/exe") in *'(deleted)') echo reboot ;; esac
+if [ $manager = apt ]; then
+  stat -c %Z /boot/vmlinuz-* 2>/dev/null | flag_if_newer
+  if dpkg-query -W -f '${'$'}{db:Status-Abbrev}\n' | grep -q '^.[HUFWt]'; then echo incomplete; fi
+  nice apt-get --simulate --with-new-pkgs upgrade
+else
+  rpm -q --qf '%{INSTALLTIME}\n' kernel kernel-core kernel-rt kernel-uek glibc systemd dbus dbus-broker linux-firmware microcode_ctl | flag_if_newer
+  query() { nice dnf -q --cacheonly '--setopt=*.skip_if_unavailable=0' repoquery --upgrades "$@"; }
+  query --latest-limit=1 --queryformat 'rpm %{name} %{evr}\n'
+  query --security --queryformat 'security %{name}\n'
+fi`
+
+const ENGINE_PACKAGE = /^(?:docker(?:-ce|-ee|\.io|-engine)?|moby-engine)$/
+/** These packages depend on each other, so they are held back together. */
+const DOCKER_PACKAGE = /^(?:docker|moby|containerd|runc)(?:$|[.-])/
+
+const parseMajor = (version: string): number => Number.parseInt(version.replace(/^\d+:/, ''), 10)
+
+/** Returns null if the node has no supported package manager. */
+export function parseInspection(
+  output: string,
+  engineVersion: string,
+  localBootId: string | null,
+): PendingUpdates | null {
+  const lines = new Set(output.split('\n'))
+  const packageManager = (['apt', 'dnf'] as const).find((name) => lines.has(`manager ${name}`))
+  if (packageManager === undefined) return null
+  const packages: PackageUpdate[] = []
+  let newRelease = false
+  for (const line of lines) {
+    const match =
+      /^Inst (?<name>\S+) (?:\[(?<installed>\S+)\] )?\((?<version>\S+) (?<origins>.*)\)/.exec(line) ??
+      /^rpm (?<name>\S+) (?<version>\S+)$/.exec(line)
+    if (match?.groups === undefined) continue
+    const { name = '', installed = '', version = '', origins = '' } = match.groups
+    packages.push({ name, version, security: /-security/i.test(origins) || lines.has(`security ${name}`) })
+    if (name === 'base-files' && parseMajor(version) > parseMajor(installed)) newRelease = true
+  }
+  const engine = packages.find(
+    ({ name, version }) => ENGINE_PACKAGE.test(name) && parseMajor(version) !== parseMajor(engineVersion),
+  )
+  return {
+    packageManager,
+    packages,
+    rebootRequired: lines.has('reboot'),
+    incomplete: lines.has('incomplete'),
+    newRelease,
+    dockerMajor: engine === undefined ? null : parseMajor(engine.version),
+    runsSwarmdeck: localBootId !== null && lines.has(`boot ${localBootId}`),
+  }
+}
+
+/** Splits the pending updates into the packages to install and the names of the packages to hold back. */
+export function selectPackages({ packages, dockerMajor }: PendingUpdates, allowsDockerMajor = false) {
+  const isHeld = ({ name }: PackageUpdate) =>
+    dockerMajor !== null && !allowsDockerMajor && DOCKER_PACKAGE.test(name)
+  return {
+    install: packages.filter((each) => !isHeld(each)),
+    held: packages.filter(isHeld).map(({ name }) => name),
+  }
+}
+
+/** Runs in the job's folder. A private preferences file replaces `apt-mark hold`, which would outlive a crash. */
+export function buildInstallScript(manager: PackageManager, held: readonly string[]): string {
+  if (manager === 'dnf')
+    return shellLine(['dnf', '-y', ...held.map((name) => `--exclude=${name}`), 'upgrade'])
+  const pins = held.flatMap((name) => [`Package: ${name}`, 'Pin: version *', 'Pin-Priority: -1', ''])
+  return `set -e
+export DEBIAN_FRONTEND=noninteractive APT_LISTCHANGES_FRONTEND=none NEEDRESTART_MODE=l
+${shellLine(['printf', String.raw`%s\n`, ...pins])} >preferences
+[ ! -e /etc/apt/preferences ] || cat /etc/apt/preferences >>preferences
+apt-get -q -y --with-new-pkgs -o Dir::Etc::Preferences="$PWD/preferences" -o DPkg::Lock::Timeout=600 \\
+  -o Dpkg::Use-Pty=0 -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold upgrade`
+}

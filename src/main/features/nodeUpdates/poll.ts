@@ -1,0 +1,56 @@
+import { AppError } from '../../../shared/errors.ts'
+import { errorMessage } from '../../../shared/util/errorMessage.ts'
+import { pause } from '../../../shared/util/pause.ts'
+import { isTransientError } from '../../core/actions/follow.ts'
+import type { StepProgress } from '../../core/actions/steps.ts'
+
+export type Work<Result = void> = AsyncGenerator<StepProgress, Result>
+
+const POLL_INTERVAL_MS = 1000
+const ATTEMPT_TIMEOUT_MS = 60_000
+/** Servers block a client after repeated login failures. */
+const LOGIN_RETRY_DELAY_MS = 60_000
+
+export const withTimeout = (signal: AbortSignal, timeoutMs: number): AbortSignal =>
+  AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)])
+
+/** A server that is shutting down or starting may accept a login, but refuse to run commands. */
+const isRestartError = (error: unknown): boolean =>
+  isTransientError(error) ||
+  (error instanceof AppError && /^(?:nodeLink\.|host\.noShell|cancelled)/.test(error.code))
+
+/**
+ * Reports progress until a condition holds, and tolerates lost connections. Errors: `timeout`, or the abort reason.
+ * @param check returns the current status, or null if the wait is over
+ */
+export async function* poll(
+  subject: string,
+  timeoutMs: number,
+  signal: AbortSignal,
+  check: (signal: AbortSignal) => Promise<string | null>,
+): Work {
+  const deadline = Date.now() + timeoutMs
+  for (;;) {
+    signal.throwIfAborted()
+    const attempt = withTimeout(signal, ATTEMPT_TIMEOUT_MS)
+    const status = await check(attempt).catch(async (error: unknown) => {
+      if (attempt.aborted) return 'no response'
+      if (!isRestartError(error)) throw error
+      if (error instanceof AppError && error.code === 'ssh.authFailed')
+        await pause(LOGIN_RETRY_DELAY_MS, signal)
+      return errorMessage(error).replace(/\.$/, '')
+    })
+    if (status === null) return
+    if (Date.now() >= deadline) {
+      throw new AppError(
+        'timeout',
+        `Timed out after ${timeoutMs / 60_000} minutes while waiting for ${subject}: ${status}.`,
+        {
+          hint: 'Fix the cause, then run the update again to continue.',
+        },
+      )
+    }
+    yield { detail: `Waiting for ${subject}: ${status}` }
+    await pause(POLL_INTERVAL_MS, signal)
+  }
+}

@@ -1,0 +1,138 @@
+// Inspects, upgrades and reboots a node's operating system over SSH.
+import { randomUUID } from 'node:crypto'
+import { readFile } from 'node:fs/promises'
+import { AppError } from '../../../shared/errors.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { PendingUpdates } from '../../../shared/model/nodeUpdates.ts'
+import { shellQuote } from '../../../shared/text/shellQuote.ts'
+import type { Host } from '../../core/hosts/host.ts'
+import { commandFailed } from '../../core/hosts/scriptFailure.ts'
+import { detach } from '../cluster/index.ts'
+import { buildInstallScript, inspectScript, parseInspection, refreshScript } from './packageScripts.ts'
+import { poll, withTimeout, type Work } from './poll.ts'
+
+export interface Server {
+  /**
+   * Returns null if the node is not supported.
+   * @param mode `user` needs no root access. `refresh` downloads the package lists first.
+   */
+  inspect(mode: 'user' | 'root' | 'refresh', signal: AbortSignal): Promise<PendingUpdates | null>
+  /** Waits for an installation that an interrupted run started. */
+  waitUntilIdle(signal: AbortSignal): Work
+  /** The installation continues on the node if the signal aborts or the connection drops. */
+  install(pending: PendingUpdates, held: readonly string[], signal: AbortSignal): Work
+  /** Returns once the node has a new boot ID. */
+  reboot(signal: AbortSignal): Work
+}
+
+const BOOT_ID_PATH = '/proc/sys/kernel/random/boot_id'
+const JOBS_PATH = '/var/lib/swarmdeck-updates'
+const LOCK_PATH = `${JOBS_PATH}/lock`
+const INSPECT_TIMEOUT_MS = 90_000
+const REFRESH_TIMEOUT_MS = 10 * 60_000
+const INSTALL_TIMEOUT_MS = 120 * 60_000
+const REBOOT_TIMEOUT_MS = 20 * 60_000
+/** A job that neither holds the lock nor has an exit code for this many polls was killed. */
+const MAX_IDLE_POLLS = 30
+
+const printLockState = `if [ ! -e ${LOCK_PATH} ] || flock -n ${LOCK_PATH} true; then echo idle; else echo busy; fi`
+/** `flock -o` prevents daemons that a package starts from inheriting the lock. */
+const jobScript = `cd "$1" || exit; flock -o ${LOCK_PATH} sh install >log 2>&1; echo $? >exit`
+
+/** Repository URLs can contain credentials in the user name, the path or the query. */
+const redactUrls = (text: string): string => text.replaceAll(/:\/\/(?:[^\s/]*@)?([^\s/]+)\S*/g, '://$1')
+
+export function createSshServer(
+  { hostname, engineVersion }: SwarmNode,
+  getHost: (signal: AbortSignal) => Promise<Host>,
+): Server {
+  // The shell of a local socket is never used, because the socket may be forwarded from another computer.
+  const isOverSsh = async (signal: AbortSignal) => (await getHost(signal)).overSsh === true
+
+  async function run(script: string, signal: AbortSignal, asRoot = true): Promise<string> {
+    const host = await getHost(signal)
+    if (host.overSsh !== true) throw new AppError('host.noShell', `${hostname} is not connected over SSH.`)
+    const { code, stdout, stderr } = await (await host.shell(signal)).run(script, { signal, asRoot })
+    if (code === null || code > 128)
+      throw new AppError('link.lost', `A command on ${hostname} was interrupted.`)
+    if (code !== 0) throw commandFailed(hostname, code, redactUrls(stderr))
+    return stdout.trim()
+  }
+
+  return {
+    async inspect(mode, signal) {
+      const limit = withTimeout(signal, mode === 'refresh' ? REFRESH_TIMEOUT_MS : INSPECT_TIMEOUT_MS)
+      try {
+        if (!(await isOverSsh(limit))) return null
+        if (mode === 'refresh') await run(refreshScript, limit)
+        const localBootId = await readFile(BOOT_ID_PATH, 'utf8').catch(() => null)
+        return parseInspection(
+          await run(inspectScript, limit, mode !== 'user'),
+          engineVersion,
+          localBootId?.trim() ?? null,
+        )
+      } catch (error) {
+        if (signal.aborted || !limit.aborted) throw error
+        throw new AppError('timeout', `The check for updates on ${hostname} timed out.`, { cause: error })
+      }
+    },
+
+    async *waitUntilIdle(signal) {
+      const isIdle = async (each: AbortSignal) => (await run(printLockState, each)) === 'idle'
+      // The first attempt is not retried, so that an unreachable node fails the run immediately.
+      const limit = withTimeout(signal, INSPECT_TIMEOUT_MS)
+      if (!(await isOverSsh(limit)) || (await isIdle(limit))) return
+      yield* poll(hostname, INSTALL_TIMEOUT_MS, signal, async (each) =>
+        (await isIdle(each)) ? null : 'an earlier installation is still running',
+      )
+    },
+
+    async *install({ packageManager }, held, signal) {
+      const folder = `${JOBS_PATH}/swarmdeck-${randomUUID().slice(0, 8)}`
+      // Only the first poll that reaches the node starts the job, so a lost response cannot start a second job.
+      const script = `set -e; dir=${folder}
+${detach}
+if [ ! -e $dir/log ]; then
+  mkdir -p $dir; chmod 700 ${JOBS_PATH}
+  printf '%s\\n' ${shellQuote(buildInstallScript(packageManager, held))} >$dir/install
+  printf '%s\\n' ${shellQuote(jobScript)} >$dir/job
+  : >$dir/log; detach job
+fi
+if [ -s $dir/exit ]; then cat $dir/exit; else ${printLockState}; fi
+tail -n 15 $dir/log`
+      let status = ''
+      let output: string[] = []
+      let idlePolls = 0
+      yield* poll(`${packageManager} on ${hostname}`, INSTALL_TIMEOUT_MS, signal, async (each) => {
+        const lines = redactUrls(await run(script, each)).split(/[\r\n]+/)
+        status = lines[0] ?? ''
+        output = lines.slice(1)
+        idlePolls = status === 'idle' ? idlePolls + 1 : 0
+        return /^\d+$/.test(status) || idlePolls > MAX_IDLE_POLLS ? null : (output.at(-1) ?? 'starting')
+      })
+      if (status === '0') return
+      const detail = `${packageManager} ${status === 'idle' ? 'was interrupted' : `exited with code ${status}`} on ${hostname}`
+      yield { detail, log: output }
+      const repair = packageManager === 'apt' ? 'dpkg --configure -a' : 'dnf check'
+      throw new AppError('host.commandFailed', `${detail}.`, {
+        hint: `Read ${folder}/log on the node, and run “sudo ${repair}” there. Then run the update again to continue.`,
+      })
+    },
+
+    async *reboot(signal) {
+      const marker = `/run/swarmdeck-reboot-${randomUUID()}`
+      let previousId: string | undefined
+      yield* poll(`${hostname} to reboot`, REBOOT_TIMEOUT_MS, signal, async (each) => {
+        const bootId = await run(`cat ${BOOT_ID_PATH}`, each, false)
+        if (bootId === '') return 'no response'
+        previousId ??= bootId
+        if (bootId !== previousId) return null
+        await run(
+          `if [ "$(cat ${BOOT_ID_PATH})" = ${shellQuote(bootId)} ] && [ ! -e ${marker} ]; then : >${marker}; reboot; fi`,
+          each,
+        )
+        return 'the node has not shut down yet'
+      })
+    },
+  }
+}

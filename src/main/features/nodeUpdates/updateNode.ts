@@ -1,0 +1,190 @@
+// Updates one node. Each phase reads the actual state first, so running the update again continues an interrupted run.
+import { AppError } from '../../../shared/errors.ts'
+import { UNSUPPORTED_REASON, type PendingUpdates } from '../../../shared/model/nodeUpdates.ts'
+import { errorMessage } from '../../../shared/util/errorMessage.ts'
+import { formatList, pluralize } from '../../core/actions/consequence.ts'
+import type { Outcome } from '../../core/actions/steps.ts'
+import { getNode } from '../../core/state/read/nodes.ts'
+import { readUnlockKey, retryTransient } from '../cluster/index.ts'
+import { staleValueError } from '../services/index.ts'
+import { emptyNode, endMaintenance, readWorkload, restoreNode, setAvailability } from './maintenance.ts'
+import { recordBrokenRoutes, rejoin, repairOverlays, verifyNetwork, waitForQuorum } from './nodeChecks.ts'
+import { logProgress, request, type NodeContext } from './nodeContext.ts'
+import { selectPackages } from './packageScripts.ts'
+import type { Work } from './poll.ts'
+import {
+  assertNoOtherUpdate,
+  assertSameRelease,
+  hasLocalData,
+  hasWork,
+  isUnfinished,
+  RESTORE_LABEL,
+} from './updatePlan.ts'
+
+const RECONNECT_TIMEOUT_MS = 2 * 60_000
+
+export async function* updateNode(initial: NodeContext): Work<Outcome> {
+  const node = yield* readNode(initial)
+  const context = { ...initial, node }
+  const { action, tools, run, stopSignal, signal } = context
+  const { hostname } = node
+  const server = tools.updates.server(node)
+  const isRule = tools.caller.ruleId !== undefined
+  const isResumed = isUnfinished(node)
+  if (isRule) assertNoOtherUpdate([node], undefined)
+  if (isResumed) run.nodeState = `${hostname} is still set to ${node.availability} from an earlier update`
+  else if (RESTORE_LABEL in node.labels) yield* endMaintenance(context)
+  yield* server.waitUntilIdle(stopSignal)
+  if (isResumed) yield* rejoin(context, yield* readKey(context))
+
+  const pending = await server.inspect('refresh', signal)
+  if (pending === null || (isRule && pending.runsSwarmdeck)) {
+    const reason = pending === null ? UNSUPPORTED_REASON : 'a rule cannot update the node that runs Swarmdeck'
+    if (action.nodes !== undefined || isResumed)
+      throw new AppError('input.invalid', `${hostname} cannot be updated: ${reason}.`)
+    run.excluded += 1
+    run.notes.push(`${hostname} was skipped: ${reason}`)
+    return { state: 'skipped', detail: `Skipped: ${reason}` }
+  }
+  assertSameRelease(node, pending)
+  if (!isResumed && !hasWork(pending, action)) {
+    noteRemaining(context, pending)
+    return { state: 'skipped', detail: 'Nothing to install' }
+  }
+  // A resumed node gets no baseline, because the earlier run may have broken its network.
+  if (!isResumed) yield* recordBrokenRoutes(context)
+  yield* waitForQuorum(context, stopSignal)
+
+  const workload = yield* pauseNode(context)
+  try {
+    run.nodeState = `${hostname} is paused or drained, and this run has not changed its packages`
+    yield logProgress(`Draining ${hostname}`)
+    yield* emptyNode(context, workload)
+    const waiting = workload.moves.filter(hasLocalData).map(({ service }) => service.name)
+    const suffix =
+      waiting.length === 0 ? '' : `; ${formatList(waiting)} cannot start until the node is active`
+    const changes = stopSignal.aborted
+      ? null
+      : yield* upgrade(context, (state) => {
+          run.nodeState = `${hostname} is drained, and ${state}${suffix}`
+        })
+    // Without an upgrade, the damage from an earlier failed run may remain, so the node stays drained.
+    if (changes === null && isResumed) return { state: 'stopped' }
+    yield* restoreNode(context, workload)
+    if (changes === null) return { state: 'stopped' }
+    run.updated.push(hostname)
+    return stopSignal.aborted
+      ? { state: 'stopped', step: { state: 'done', detail: changes } }
+      : { state: 'done', detail: changes }
+  } finally {
+    for (const { service } of workload.moves.filter(hasLocalData))
+      tools.replicaJournal.pins?.releaseLater(service.id)
+  }
+}
+
+/** Pauses the node before reading its tasks, so that no task with data can arrive unnoticed. */
+async function* pauseNode(context: NodeContext) {
+  const { node, run } = context
+  yield* setAvailability(context, node.availability === 'drain' ? 'drain' : 'pause', node.availability)
+  run.nodeState ??= `${node.hostname} accepts no new tasks`
+  yield { detail: `Checking the tasks of ${node.hostname}` }
+  try {
+    return yield* readWorkload(context)
+  } catch (error) {
+    if (isUnfinished(node)) throw error
+    yield* endMaintenance(context)
+    run.nodeState = null
+    throw error
+  }
+}
+
+/** Installs, reboots and verifies. Returns a summary, or null if the user stopped the run before any change. */
+async function* upgrade(context: NodeContext, setState: (state: string) => void): Work<string | null> {
+  const { node, action, tools, stopSignal, signal } = context
+  const server = tools.updates.server(node)
+  let key = yield* prepareRestart(context)
+  const lockWarning = key === '' ? '' : ' (the manager may need to be unlocked)'
+  // The package lists may have changed during the drain.
+  const before = yield* inspect(context)
+  assertSameRelease(node, before)
+  if (stopSignal.aborted) return null
+  const { install, held } = selectPackages(before, action.dockerMajor)
+  if (install.length > 0 || before.incomplete) {
+    setState(`its packages may be only partly upgraded${lockWarning}`)
+    yield logProgress(`Installing ${pluralize(install.length, 'update')} on ${node.hostname}`)
+    try {
+      for await (const progress of server.install(before, held, signal))
+        yield stopSignal.aborted
+          ? { ...progress, detail: `Stopping after the installation. ${progress.detail}` }
+          : progress
+    } catch (error) {
+      if (key !== '' && !signal.aborted) yield* tryRejoin(context, key)
+      throw error
+    }
+  }
+  setState(`its packages are upgraded, but it has not been rebooted${lockWarning}`)
+  // A package may have restarted Docker.
+  yield* rejoin(context, key)
+  const after = yield* inspect(context)
+  const mayReboot = after.rebootRequired && !after.runsSwarmdeck
+  if (mayReboot) key = yield* prepareRestart(context)
+  const reboots = mayReboot && !stopSignal.aborted
+  if (reboots) {
+    setState(`it has not rejoined the swarm since its reboot was requested${lockWarning}`)
+    yield logProgress(`Rebooting ${node.hostname}`)
+    yield* server.reboot(signal)
+    yield* rejoin(context, key)
+  }
+  setState('it is upgraded, but has not passed the network test')
+  if (key !== '') yield* repairOverlays(context)
+  yield* verifyNetwork(context)
+  noteRemaining(context, { ...after, rebootRequired: after.rebootRequired && !reboots })
+  const installed = install.filter(({ name }) => !after.packages.some((each) => each.name === name))
+  return `Installed ${pluralize(installed.length, 'update')}${reboots ? ' and rebooted' : ''}`
+}
+
+/** A failed installation may have restarted Docker, and a locked manager does not count toward the quorum. */
+async function* tryRejoin(context: NodeContext, key: string): Work {
+  try {
+    yield* rejoin(context, key)
+  } catch (error) {
+    yield logProgress(errorMessage(error))
+  }
+}
+
+/** Confirms that Docker may stop on the node now, and returns the unlock key. */
+async function* prepareRestart(context: NodeContext): Work<string> {
+  yield* waitForQuorum(context, context.signal)
+  const { hostname, availability } = yield* readNode(context)
+  if (availability === 'drain') return yield* readKey(context)
+  context.run.nodeState = `The update of ${hostname} is incomplete`
+  throw staleValueError(`The availability of ${hostname}`, 'drain', availability)
+}
+
+const readNode = (context: NodeContext) =>
+  request(context, (engine, signal) => getNode(engine, context.node.id, signal))
+
+async function* readKey(context: NodeContext): Work<string> {
+  return context.node.manager === null ? '' : yield* request(context, readUnlockKey)
+}
+
+async function* inspect({ node, tools, signal }: NodeContext): Work<PendingUpdates> {
+  const pending = yield* retryTransient((each) => tools.updates.server(node).inspect('root', each), {
+    signal,
+    limitMs: RECONNECT_TIMEOUT_MS,
+  })
+  if (pending === null)
+    throw new AppError('host.noShell', `${node.hostname} cannot be updated: ${UNSUPPORTED_REASON}.`)
+  return pending
+}
+
+function noteRemaining({ node: { hostname }, action, run }: NodeContext, pending: PendingUpdates): void {
+  const { install, held } = selectPackages(pending, action.dockerMajor)
+  const heldNote = `Docker ${pending.dockerMajor} was held back`
+  if (held.length > 0 && !run.notes.includes(heldNote)) run.notes.push(heldNote)
+  if (install.length > 0)
+    run.notes.push(
+      `${pending.packageManager} did not upgrade ${formatList(install.map(({ name }) => name))} on ${hostname}`,
+    )
+  if (pending.rebootRequired) run.notes.push(`${hostname} still requires a reboot`)
+}

@@ -1,0 +1,207 @@
+import { AppError } from '../../../shared/errors.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import { UNSUPPORTED_REASON, type NodeUpdates } from '../../../shared/model/nodeUpdates.ts'
+import type { Consequence } from '../../../shared/model/operation.ts'
+import { consequence, formatList, pluralize } from '../../core/actions/consequence.ts'
+import type { ActionContext, PreviewBody } from '../../core/actions/defineAction.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { runInSlices } from '../../core/jobs/runInSlices.ts'
+import { listNodes } from '../../core/state/read/nodes.ts'
+import { rawService } from '../../core/state/read/rawService.ts'
+import { collectFromServices } from '../../core/state/read/rawServices.ts'
+import { isAutolocked, readSwarm } from '../cluster/index.ts'
+import { buildPlacementIndex, planMoves, quorumOf, type ServiceMove } from '../nodes/index.ts'
+import { mountsOf } from '../services/index.ts'
+import { selectPackages } from './packageScripts.ts'
+import {
+  assertDrainable,
+  assertSameRelease,
+  findQuorumProblem,
+  getPreviousAvailability,
+  hasLocalData,
+  hasWork,
+  isNeverReplaced,
+  isUnfinished,
+  selectNodes,
+  type UpdateAction,
+} from './updatePlan.ts'
+import type { UpdateTools } from './updateTools.ts'
+
+export async function previewUpdate(
+  action: UpdateAction,
+  { engine, tools, signal }: ActionContext<UpdateTools>,
+): Promise<PreviewBody> {
+  const all = await listNodes(engine, signal)
+  const nodes = selectNodes(all, action, false)
+  const checks = await Promise.all(
+    nodes.map(async (node) => ({ node, ...(await tools.updates.cache.read(node)) })),
+  )
+  const state = await tools.clusterState(signal)
+  const cluster = {
+    nodes: state.nodes,
+    services: state.services,
+    tasks: [...state.tasks.values()],
+    together: new Set<string>(),
+  }
+  const placement = await runInSlices(buildPlacementIndex(cluster))
+  const moves: ServiceMove[] = []
+  for (const { node, pending, error } of checks) {
+    if (pending === null && error === null) continue
+    const context = { ...cluster, node }
+    const nodeMoves = await runInSlices(planMoves(context, placement))
+    // Downtime is also listed for a node without known updates, because its package lists may be outdated.
+    moves.push(...nodeMoves)
+    if (pending === null || !hasWork(pending, action)) continue
+    assertSameRelease(node, pending)
+    assertDrainable(context, nodeMoves, action)
+    const problem = nodes.some(isUnfinished) ? null : findQuorumProblem(all, node, action)
+    if (problem !== null)
+      throw new AppError('swarm.quorumAtRisk', `The update would break the quorum: ${problem}.`, {
+        hint: 'Bring the other managers back first.',
+      })
+  }
+  const subject =
+    action.nodes === undefined
+      ? 'all nodes'
+      : formatList(
+          nodes.map(({ hostname }) => hostname),
+          3,
+        )
+  return {
+    title: `Update ${subject}?`,
+    intro:
+      'One node at a time is drained, upgraded, rebooted if required, and tested. The first failure stops the run.',
+    consequences: [
+      ...describeDowntime(moves),
+      ...(nodes.some(({ manager }) => manager !== null)
+        ? describeQuorum(all, isAutolocked(await readSwarm(engine, signal)))
+        : []),
+      ...(await describeDockerMajor(checks, action, engine, signal)),
+      ...checks.map((check) => describeNode(check.node, check, action)),
+    ],
+    confirm: 'Update nodes',
+    destructive: true,
+    typedName: null,
+    note: 'Updates cannot be undone. The run refreshes the package lists, so it may find more updates.',
+  }
+}
+
+function describeNode(node: SwarmNode, { pending, error }: NodeUpdates, action: UpdateAction): Consequence {
+  const { hostname } = node
+  const previous = getPreviousAvailability(node)
+  const restored = `The node is set to ${previous} afterward.`
+  if (isUnfinished(node))
+    return consequence('hold', `${hostname}: the unfinished update continues.`, restored)
+  if (error !== null)
+    return consequence(
+      'warn',
+      `${hostname} could not be checked.`,
+      `${error.message} The run stops at this node if the check fails again.`,
+    )
+  if (pending === null) return consequence('warn', `${hostname} is skipped: ${UNSUPPORTED_REASON}.`)
+  const { install } = selectPackages(pending, action.dockerMajor)
+  const details = [
+    install.length > 0 && `${formatList(install.map(({ name }) => name))}.`,
+    pending.incomplete && 'An earlier installation is incomplete.',
+    pending.rebootRequired && 'A reboot is required.',
+    pending.runsSwarmdeck && 'Swarmdeck runs on this node, so the node is not rebooted, and rules skip it.',
+    previous !== 'active' && restored,
+  ]
+  const count = install.length === 0 ? 'no known updates' : pluralize(install.length, 'update')
+  return consequence(
+    hasWork(pending, action) ? 'busy' : 'idle',
+    `${hostname}: ${count}.`,
+    details.filter(Boolean).join(' '),
+  )
+}
+
+function describeDowntime(moves: readonly ServiceMove[]): Consequence[] {
+  const describe = (title: string, detail: string, matches: (move: ServiceMove) => boolean) => {
+    const names = [...new Set(moves.filter(matches).map(({ service }) => service.name))]
+    return names.length === 0 ? [] : [consequence('warn', `${title}: ${formatList(names, 30)}.`, detail)]
+  }
+  const isStateless = (move: ServiceMove) => move.fate === 'moves' && !hasLocalData(move)
+  return [
+    ...describe(
+      'Down while their node is updated',
+      'Tasks with local data wait for their node during the whole upgrade and reboot, usually several minutes.',
+      hasLocalData,
+    ),
+    ...describe('Down or short of replicas', 'Their tasks cannot run on another node.', (move) =>
+      isStateless(move) ? move.placed < move.tasks : move.service.mode.kind === 'global' && move.runsOnlyHere,
+    ),
+    ...describe(
+      'Briefly down',
+      'Their only task restarts on another node.',
+      (move) => isStateless(move) && move.placed > 0 && move.service.desired === 1,
+    ),
+    ...describe('Stopped and not restarted', 'Their restart policy does not replace tasks.', isNeverReplaced),
+  ]
+}
+
+function describeQuorum(all: readonly SwarmNode[], hasAutolock: boolean): Consequence[] {
+  if (quorumOf(all).managers >= 3)
+    return [
+      consequence(
+        'ok',
+        'The swarm keeps its quorum.',
+        hasAutolock ? 'Swarmdeck unlocks each manager after its restart.' : '',
+      ),
+    ]
+  return [
+    consequence(
+      'warn',
+      'The swarm cannot be managed while a manager restarts.',
+      'Tasks on other nodes keep running, but failed tasks are not replaced. If the manager does not start again, the swarm needs a recovery.',
+    ),
+    ...(hasAutolock
+      ? [
+          consequence(
+            'bad',
+            'Save the unlock key first.',
+            'If Swarmdeck exits during the restart, only your copy of the key can unlock the swarm.',
+          ),
+        ]
+      : []),
+  ]
+}
+
+async function describeDockerMajor(
+  checks: readonly NodeUpdates[],
+  action: UpdateAction,
+  engine: Engine,
+  signal: AbortSignal,
+): Promise<Consequence[]> {
+  const major = Math.max(0, ...checks.map(({ pending }) => pending?.dockerMajor ?? 0))
+  if (action.dockerMajor !== true)
+    return major === 0
+      ? []
+      : [
+          consequence(
+            'hold',
+            `Docker ${major} is held back.`,
+            'A new major version can break services that use the Docker API.',
+          ),
+        ]
+  const names = await collectFromServices(
+    engine,
+    (raw) => {
+      const { Spec } = rawService.parse(raw)
+      return mountsOf(Spec).some(({ Source }) => /\/docker\.sock$|^(?:\/var)?\/run\/?$/.test(Source))
+        ? [Spec.Name]
+        : []
+    },
+    signal,
+  )
+  return [
+    consequence(
+      'warn',
+      major === 0
+        ? 'A new major version of Docker is installed if one is available.'
+        : `Docker is upgraded to version ${major}.`,
+      names.length === 0
+        ? 'No service mounts the Docker socket.'
+        : `Check that the services that mount the Docker socket support the new version: ${names.join(', ')}. For example, Docker 29 broke older Traefik versions.`,
+    ),
+  ]
+}

@@ -1,0 +1,66 @@
+import { Checkbox, Group, MultiSelect } from '@mantine/core'
+import type { ActionOf } from '../../../shared/actions/index.ts'
+import { useClusterSnapshots } from '../../api/cluster.ts'
+import { useFormState } from '../../ui/form/useFormState.ts'
+import type { ActionFormProps } from '../actions/ActionForm.tsx'
+import { DraftActionForm } from '../actions/DraftActionForm.tsx'
+import { CheckUpdatesButton } from './CheckUpdatesButton.tsx'
+
+interface UpdateNodesDialogProps extends Pick<ActionFormProps, 'connectionId' | 'onTitle' | 'onClose'> {
+  readonly action: ActionOf<'node.update'>
+}
+
+export function UpdateNodesDialog({ action, ...props }: UpdateNodesDialogProps) {
+  const all =
+    useClusterSnapshots().find(({ connection }) => connection.id === props.connectionId)?.nodes ?? []
+  const form = useFormState({
+    initial: {
+      nodes: (action.nodes ?? []).map((each) => all.find(({ hostname }) => hostname === each)?.id ?? each),
+      dockerMajor: action.dockerMajor ?? false,
+      acceptDowntime: action.acceptDowntime ?? false,
+      acceptQuorumLoss: action.acceptQuorumLoss ?? false,
+    },
+  })
+  const { nodes, acceptQuorumLoss, ...options } = form.values
+  const managers = all.filter(({ manager }) => manager !== null)
+  const losesQuorum =
+    managers.length < 3 && managers.some(({ id }) => nodes.length === 0 || nodes.includes(id))
+  return (
+    <DraftActionForm
+      {...props}
+      // The preview assumes consent, so that the user can read the consequences before agreeing.
+      action={{
+        kind: 'node.update',
+        ...options,
+        acceptQuorumLoss: losesQuorum,
+        ...(nodes.length > 0 && { nodes }),
+      }}
+      held={losesQuorum && !acceptQuorumLoss}
+      confirm="Update nodes"
+      provisional="Update nodes"
+      hasField={false}
+    >
+      <Group align="flex-end" gap="xs" wrap="nowrap">
+        <MultiSelect
+          flex={1}
+          label="Nodes"
+          placeholder={nodes.length === 0 ? 'All nodes' : ''}
+          data={all.map(({ id, hostname }) => ({ value: id, label: hostname }))}
+          searchable
+          openOnFocus={false}
+          {...form.field('nodes')}
+        />
+        <CheckUpdatesButton connectionId={props.connectionId} />
+      </Group>
+      <Checkbox label="Install a new major version of Docker" {...form.checkbox('dockerMajor')} />
+      <Checkbox label="Continue if tasks cannot move" {...form.checkbox('acceptDowntime')} />
+      {losesQuorum && (
+        <Checkbox
+          label="Accept that the swarm cannot be managed while a manager restarts"
+          description="A swarm needs three managers to keep its quorum, the majority that approves every change."
+          {...form.checkbox('acceptQuorumLoss')}
+        />
+      )}
+    </DraftActionForm>
+  )
+}

@@ -1,0 +1,13 @@
+// Pending operating system updates. The `node.update` action installs them.
+import { z } from 'zod'
+import { nodeUpdates } from '../model/nodeUpdates.ts'
+import { onConnection } from './cluster.ts'
+import { command, query } from './define.ts'
+
+export const nodeUpdatesContract = {
+  /** Reads the package lists that the nodes already have. Results are cached. */
+  list: query(onConnection, z.array(nodeUpdates)),
+  get: query(onConnection.extend({ node: z.string().min(1).max(256) }), nodeUpdates),
+  /** Downloads new package lists as root. Errors: `connection.readOnly`. */
+  check: command(onConnection, z.array(nodeUpdates), { role: 'admin' }),
+}
