@@ -252,7 +252,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     createRebuildFeature(core, {
       tools: previewTools,
       appTools: apps.extendTools,
-      catalogOf: backups.catalogOf,
+      backups,
       rules: ruleTransfer(store.database),
       adoptLogin: registries.adoptLogin,
     }),

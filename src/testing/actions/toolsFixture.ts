@@ -143,6 +143,7 @@ export function toolsWith(overrides: Partial<AllTools>): AllTools {
     },
     rebuildJournal: unexpected('the journal of a restore'),
     destinationNames: () => [],
+    moveHistory: () => {},
     cachedBackups: () => [],
     rules: { find: () => null, import: unexpected('a rule to save') },
     adoptCredentials: unexpected('credentials to save'),

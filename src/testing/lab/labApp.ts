@@ -59,10 +59,10 @@ export async function connectTestApp(
     await app.handlers.connections.trustHostKey({ ...key, remember: 'app' }, context)
   }
   const endpoint = endpointSchema.parse(endpointOf())
-  const { id: connectionId } = await app.handlers.connections.add(
-    { name: 'lab', readOnly: false, endpoint },
-    context,
-  )
+  // A reopened home folder already has the connection.
+  const saved = (await app.handlers.connections.list(undefined, context)).find(({ name }) => name === 'lab')
+  const { id: connectionId } =
+    saved ?? (await app.handlers.connections.add({ name: 'lab', readOnly: false, endpoint }, context))
   const run = (input: ActionInput): Promise<Operation> =>
     app.handlers.actions.run({ connectionId, action: actionSchema.parse(input) }, context)
   const get = (operation: Operation): Promise<Operation> =>

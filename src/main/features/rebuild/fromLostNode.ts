@@ -7,17 +7,15 @@ import type { DataRisk } from '../../../shared/model/dataRisk.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
-import { stableStringify } from '../../../shared/util/json.ts'
 import { consequence, formatList, pluralize } from '../../core/actions/consequence.ts'
-import type { Step } from '../../core/actions/steps.ts'
 import { createBatchReader } from '../../core/actions/watchServiceUpdate.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { imageOf, readService, type RawSpec } from '../../core/state/read/rawService.ts'
+import { imageOf, readService } from '../../core/state/read/rawService.ts'
 import { labelsOf } from '../apps/index.ts'
 import { findSizeDrops, type StoredBackup } from '../backups/index.ts'
-import { canonicalizeSpec, changeService } from '../services/index.ts'
 import { movedSpec } from '../storage/index.ts'
 import { checkServiceStep } from './checkServices.ts'
+import { moveStep, type VolumeReplacement } from './moveServices.ts'
 import { constraintsOf, isNode, mapSpec, pinSpec } from './nodeMapping.ts'
 import {
   describeList,
@@ -26,15 +24,9 @@ import {
   type RebuildPlan,
   type RebuildSource,
 } from './rebuildPlan.ts'
-import type { RebuildContext, RebuildTools } from './rebuildTools.ts'
+import type { RebuildContext } from './rebuildTools.ts'
 import { restoreImageStep } from './restoreImages.ts'
-import {
-  describeRestores,
-  listBackups,
-  readVolumeState,
-  restoreVolumeStep,
-  type VolumeRestore,
-} from './restoreVolumes.ts'
+import { describeRestores, listBackups, readVolumeState, restoreVolumeStep } from './restoreVolumes.ts'
 
 interface Loss {
   readonly lost: SwarmNode
@@ -46,8 +38,6 @@ interface Loss {
   readonly skipped: readonly string[]
   readonly unreachableDestinations: readonly string[]
 }
-
-type VolumeReplacement = VolumeRestore & { readonly from: string }
 
 /** Errors: `input.invalid` if the node is running, `engine.notFound` if nothing depends on it. */
 export async function readLostNodeSource(reference: string, context: RebuildContext): Promise<RebuildSource> {
@@ -189,6 +179,7 @@ async function planReplacement(loss: Loss, node: SwarmNode, context: RebuildCont
   )
   const isolate = isolateFailures()
   const specs = new Map(moves.map(({ name, after }) => [name, after]))
+  const moved = new Set<string>()
   const read = createBatchReader()
   return {
     title: `Restore everything from ${lost.hostname}?`,
@@ -248,7 +239,7 @@ async function planReplacement(loss: Loss, node: SwarmNode, context: RebuildCont
           isolate([name], restoreImageStep({ spec: after, archive: null, nodes: [] }, specs, tools)),
         ),
       ...restores.map((restore) => isolate(restore.services, restoreVolumeStep(restore, specs, tools))),
-      ...moves.map((move) => isolate([move.name], moveStep(move, specs, tools))),
+      ...moves.map((move) => isolate([move.name], moveStep(move, { specs, moved }, tools))),
       ...moves.map((move) =>
         isolate([move.name], checkServiceStep({ ...move, logins: [], isBlocking: false, read }, tools)),
       ),
@@ -282,48 +273,3 @@ function findRisks(
     })
   return risks
 }
-
-/** Changes all mounts and constraints in one update, so that the service never starts with only part of its data. */
-const moveStep = (
-  {
-    id,
-    before,
-    restores,
-  }: { readonly id: string; readonly before: RawSpec; readonly restores: readonly VolumeReplacement[] },
-  specs: ReadonlyMap<string, RawSpec>,
-  tools: RebuildTools,
-): Step => ({
-  title: `Move ${before.Name}`,
-  async *run(steps, signal) {
-    yield { detail: '' }
-    const engine = await steps.engine(signal)
-    const after = specs.get(before.Name) ?? before
-    const saveFile = await tools.stackFile.prepareWrite(
-      { engine, tools, signal },
-      { service: id, stackFile: true },
-      () => after,
-    )
-    const serialize = (spec: RawSpec): string => stableStringify(canonicalizeSpec(spec, new Map()))
-    const apply = ({ Spec }: { readonly Spec: RawSpec }): RawSpec => {
-      if (serialize(Spec) === serialize(before)) return after
-      throw new AppError('engine.conflict', `${before.Name} was changed during the restore.`)
-    }
-    await changeService(engine, id, { apply }, signal)
-    const { warnings, onEnd } = await saveFile([before, after])
-    onEnd?.('converged', `Moved ${before.Name} away from a lost node`)
-    const { nodes, services } = steps.state()
-    for (const { from, volume, node } of restores) {
-      const isUnique = [...nodes.values()].filter(({ hostname }) => hostname === node.hostname).length === 1
-      const isOldInUse = [...services.values()].some(
-        ({ name, data }) => !specs.has(name) && data.localVolumes.includes(from),
-      )
-      tools.followMove({
-        from,
-        to: volume,
-        nodes: [{ ...node, reference: isUnique ? node.hostname : node.id }],
-        isOldInUse,
-      })
-    }
-    return { state: 'done', detail: warnings.join(' ') }
-  },
-})

@@ -14,23 +14,24 @@ import type { RebuildTools } from './rebuildTools.ts'
 interface RebuildFeatureDeps {
   readonly tools: GetTools
   readonly appTools: (tools: ActionTools) => AppTools
-  readonly catalogOf: ReturnType<typeof createBackupsFeature>['catalogOf']
+  readonly backups: Pick<ReturnType<typeof createBackupsFeature>, 'catalogOf' | 'moveHistory'>
   readonly rules: RebuildTools['rules']
   readonly adoptLogin: Registries['adopt']
 }
 
 export function createRebuildFeature(
   { store, clusters }: Core,
-  { tools, appTools, catalogOf, rules, adoptLogin }: RebuildFeatureDeps,
+  { tools, appTools, backups, rules, adoptLogin }: RebuildFeatureDeps,
 ) {
   const extendTools = (common: ActionTools): RebuildTools => {
-    const catalog = catalogOf(common.connection.id)
+    const catalog = backups.catalogOf(common.connection.id)
     return {
       ...appTools(common),
       ...catalog.extendTools(common),
       rules,
       rebuildJournal: () => createRebuildJournal(store, common.connection.id),
       destinationNames: () => catalog.book.list().map(({ name }) => name),
+      moveHistory: (relocation) => backups.moveHistory(common.connection.id, relocation),
       cachedBackups: catalog.listCached,
       adoptCredentials: async ({ registries, gitServers }) => {
         for (const { server, username, secret } of registries) await adoptLogin(server, username, secret)

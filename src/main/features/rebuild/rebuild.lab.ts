@@ -1,4 +1,5 @@
 // Rebuilds a cluster on reset hosts from S3 and a passphrase, then restores one stack and a lost node.
+import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -6,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { contract } from '../../../shared/contract/index.ts'
 import { localClient } from '../../../shared/rpc/localClient.ts'
+import { keychain } from '../../../testing/appFixture.ts'
 import { hasS3Server, startS3Server, type S3Server } from '../../../testing/backups/s3Fixture.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { dockerOn, formatOperation, labApp, type LabApp } from '../../../testing/lab/labApp.ts'
@@ -67,6 +69,7 @@ const readChecksums = () => ({
   posts: mariadb('SELECT COUNT(*), SUM(CRC32(text)) FROM posts'),
   files: inTask('shop_web', 'sha256sum /data/* /motd; stat -c %u:%a /data/*; echo $GREETING'),
 })
+const openHome = (homeDir: string) => labApp([1, 2, 3], false, { homeDir, secrets: keychain })
 const readNodeId = (node: number): string => dockerOn(1, 'node', 'inspect', '-f', '{{.ID}}', `node${node}`)
 
 describe.skipIf(!hasLab || !hasS3Server)('rebuilding, on the lab', { timeout: 2 * TIMEOUT_MS }, () => {
@@ -84,7 +87,7 @@ describe.skipIf(!hasLab || !hasS3Server)('rebuilding, on the lab', { timeout: 2 
     return operation
   }
   async function startSwarmdeck(): Promise<void> {
-    lab = await labApp()
+    lab = await openHome(mkdtempSync(join(folder, 'home-')))
     const { place, secretKey } = s3
     await client().backups.saveDestination({
       name: destination,
@@ -192,7 +195,7 @@ describe.skipIf(!hasLab || !hasS3Server)('rebuilding, on the lab', { timeout: 2 
     expect(rules).toMatchObject([{ name: 'Drain', on: false, actions: [{ node: readNodeId(3) }] }])
   })
 
-  it('restores one stack with a new password, and continues after a stop', async () => {
+  it('restores one stack with a new password, and continues after a stop and a crash', async () => {
     await loseEverything()
     const scope = { kind: 'stack', stack: 'shop', ...(await findDefinition(false)) } as const
     const action = { kind: 'cluster.rebuild', scope } as const
@@ -206,7 +209,16 @@ describe.skipIf(!hasLab || !hasS3Server)('rebuilding, on the lab', { timeout: 2 
     )
     const stopped = await lab.stop(first)
     expect(stopped.state, formatOperation(stopped)).toBe('stopped')
+    await lab.close()
+    const script = join(import.meta.dirname, '../../../testing/lab/crashWhileLoading.ts')
+    const crashed = spawnSync(process.execPath, [script, lab.app.home, JSON.stringify(action)], {
+      encoding: 'utf8',
+      timeout: TIMEOUT_MS,
+    })
+    expect(crashed.signal, crashed.stderr).toBe('SIGKILL')
+    lab = await openHome(lab.app.home)
     await succeed(action)
+    await eventually(() => expect(dockerOn(2, 'volume', 'ls', '-qf', 'name=restoring')).toBe(''))
 
     await expectShopRestored()
     expect(inTask('shop_db', 'cat /run/secrets/db')).toBe(password)
@@ -225,7 +237,7 @@ describe.skipIf(!hasLab || !hasS3Server)('rebuilding, on the lab', { timeout: 2 
   it('restores a lost node from plain data backups, including a service that restarted empty', async () => {
     await client().backups.saveDestination({
       name: 'disk',
-      place: { kind: 'folder', path: folder },
+      place: { kind: 'folder', path: mkdtempSync(join(folder, 'disk-')) },
       isNew: true,
     })
     const from = ['node.role==worker', 'node.hostname==node2']
@@ -247,6 +259,9 @@ describe.skipIf(!hasLab || !hasS3Server)('rebuilding, on the lab', { timeout: 2 
 
     await expectShopRestored()
     expect(tryOn(3, 'cat', '/var/lib/docker/volumes/shop_uploads/_data/note')).toBe('later\n')
+    expect(await client().backups.newest({ connectionId: lab.connectionId })).toContainEqual(
+      expect.objectContaining({ name: 'shop_uploads-restored' }),
+    )
     await expect(lab.run(action)).rejects.toMatchObject({ code: 'engine.notFound' })
   })
 })

@@ -4,6 +4,7 @@ import type { ActionContext } from '../../core/actions/defineAction.ts'
 import type { RuleTransfer } from '../alwaysOn/index.ts'
 import type { AppTools } from '../apps/index.ts'
 import type { BackupTools, StoredBackup } from '../backups/index.ts'
+import type { VolumeRelocation } from '../storage/index.ts'
 import type { RebuildJournal } from './rebuildJournal.ts'
 
 export interface RebuildTools extends AppTools, BackupTools {
@@ -12,6 +13,8 @@ export interface RebuildTools extends AppTools, BackupTools {
   destinationNames(): readonly string[]
   /** The backups from the last listing of each destination, newest first. */
   cachedBackups(): readonly StoredBackup[]
+  /** Assigns the earlier backups of a volume to its replacement. */
+  moveHistory(relocation: VolumeRelocation): void
   readonly rules: Pick<RuleTransfer, 'find' | 'import'>
   /** Saves the credentials for servers that have none yet. */
   adoptCredentials(saved: Pick<ClusterDefinition, 'registries' | 'gitServers'>): Promise<void>

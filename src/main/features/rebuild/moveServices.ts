@@ -1,0 +1,63 @@
+// Switches a lost node's service to its restored volumes. Its stack file, backup rules and backup history follow.
+import { AppError } from '../../../shared/errors.ts'
+import { stableStringify } from '../../../shared/util/json.ts'
+import type { Step } from '../../core/actions/steps.ts'
+import type { RawSpec } from '../../core/state/read/rawService.ts'
+import { canonicalizeSpec, changeService } from '../services/index.ts'
+import type { RebuildTools } from './rebuildTools.ts'
+import type { VolumeRestore } from './restoreVolumes.ts'
+
+export type VolumeReplacement = VolumeRestore & { readonly from: string }
+
+/** Changes all mounts and constraints in one update, so that the service never starts with only part of its data. */
+export const moveStep = (
+  {
+    id,
+    before,
+    restores,
+  }: { readonly id: string; readonly before: RawSpec; readonly restores: readonly VolumeReplacement[] },
+  { specs, moved }: { readonly specs: ReadonlyMap<string, RawSpec>; readonly moved: Set<string> },
+  tools: RebuildTools,
+): Step => ({
+  title: `Move ${before.Name}`,
+  async *run(steps, signal) {
+    yield { detail: '' }
+    const engine = await steps.engine(signal)
+    const after = specs.get(before.Name) ?? before
+    const saveFile = await tools.stackFile.prepareWrite(
+      { engine, tools, signal },
+      { service: id, stackFile: true },
+      () => after,
+    )
+    const serialize = (spec: RawSpec): string => stableStringify(canonicalizeSpec(spec, new Map()))
+    const apply = ({ Spec }: { readonly Spec: RawSpec }): RawSpec => {
+      if (serialize(Spec) === serialize(before)) return after
+      throw new AppError('engine.conflict', `${before.Name} was changed during the restore.`)
+    }
+    await changeService(engine, id, { apply }, signal)
+    const { warnings, onEnd } = await saveFile([before, after])
+    onEnd?.('converged', `Moved ${before.Name} away from a lost node`)
+    const { nodes, services } = steps.state()
+    moved.add(before.Name)
+    for (const { from, volume, node, backup, services: users } of restores) {
+      // A second run must still find the backup under the lost node if another service needs the volume.
+      if (!users.every((name) => moved.has(name))) continue
+      const isUnique = [...nodes.values()].filter(({ hostname }) => hostname === node.hostname).length === 1
+      const isOldInUse = [...services.values()].some(
+        ({ name, data }) => !specs.has(name) && data.localVolumes.includes(from),
+      )
+      const reference = isUnique ? node.hostname : node.id
+      tools.followMove({ from, to: volume, nodes: [{ ...node, reference }], isOldInUse })
+      tools.moveHistory({
+        services: [...users],
+        source: {
+          volume: from,
+          hostname: backup.node,
+          reference: backup.dataId?.split('@')[1] ?? backup.node,
+        },
+        target: { volume, hostname: node.hostname, reference },
+      })
+    }
+    return { state: 'done', detail: warnings.join(' ') }
+  },
+})
