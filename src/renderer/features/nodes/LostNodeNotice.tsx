@@ -24,8 +24,8 @@ export function LostNodeNotice({ node }: { readonly node: SwarmNode }) {
           </ActionButton>
         }
       >
-        If you can start {node.hostname} again, no data is lost. Otherwise, restore its newest backups on
-        another node.
+        If you can start {node.hostname} again, its volumes have the latest data. Otherwise, restore its
+        newest backups on another node.
       </AttentionNotice>
     </div>
   )

@@ -7,6 +7,7 @@ import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
+import { RebuildButton } from '../backups/rebuild/RebuildButton.tsx'
 import { draftKey, readDraft } from './editor/stackDraft.ts'
 import classes from './StacksPage.module.css'
 
@@ -56,6 +57,9 @@ export function InactiveStacks({ connectionId, runningStacks }: InactiveStacksPr
               >
                 History
               </Button>
+              <RebuildButton size="xs" variant="subtle" preset={{ stack }}>
+                Restore from a backup…
+              </RebuildButton>
               <Button
                 component={Link}
                 size="xs"
