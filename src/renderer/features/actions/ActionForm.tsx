@@ -32,6 +32,8 @@ export interface ActionFormProps {
   readonly onAccepted?: (operations: readonly Operation[]) => void
   /** The button label to show until the preview has loaded. */
   readonly confirm: string
+  /** Replaces the label of the checkbox that accepts the data risks. */
+  readonly consentLabel?: string
   /** The title to show until the preview has loaded. By default, it is derived from the actions. */
   readonly provisional?: string
   /** Pass false while a field is invalid or unchanged, to hide the preview and disable the button. */
@@ -180,7 +182,12 @@ export function ActionForm(props: ActionFormProps) {
       fields={isFieldsFirst && content}
     >
       {!isFieldsFirst && content}
-      <DataRiskNotice connectionId={connectionId} consent={consent} isRule={isLater} />
+      <DataRiskNotice
+        connectionId={connectionId}
+        consent={consent}
+        consentLabel={props.consentLabel}
+        isRule={isLater}
+      />
       {canSchedule && !isEditing && (preview !== null || !prepared) && (
         <TriggerPicker
           trigger={ruleSaver.trigger}

@@ -55,9 +55,10 @@ interface DataRiskNoticeProps {
   readonly consent: DataConsent
   /** True if the action is saved as an automation rule. Rules cannot accept data loss. */
   readonly isRule?: boolean
+  readonly consentLabel?: string | undefined
 }
 
-export function DataRiskNotice({ connectionId, consent, isRule = false }: DataRiskNoticeProps) {
+export function DataRiskNotice({ connectionId, consent, isRule = false, consentLabel }: DataRiskNoticeProps) {
   const { risks, isAccepted, setAccepted, onPinned } = consent
   if (risks.length === 0) return null
   const pinnable = risks.filter(({ pin }) => pin !== undefined)
@@ -82,7 +83,7 @@ export function DataRiskNotice({ connectionId, consent, isRule = false }: DataRi
         {isRule && <p>The rule will fail as long as this risk exists.</p>}
         {!isRule && (
           <Checkbox
-            label="Continue without the current data"
+            label={consentLabel ?? 'Continue without the current data'}
             checked={isAccepted}
             onChange={(event) => setAccepted(event.currentTarget.checked)}
           />

@@ -21,7 +21,9 @@ export function MissingSecrets({ secrets, values, onChange }: MissingSecretsProp
         const value = values.get(name) ?? ''
         const notes = [
           services.length > 0 && `Used by ${formatList(services, 3)}.`,
-          isDatabasePassword ? 'The restored database gets this password.' : 'Enter its current value.',
+          isDatabasePassword
+            ? 'You can choose a new password, unless the plan asks for the previous one.'
+            : 'Enter its current value.',
           /\s$/.test(value) && 'The trailing space or line break becomes part of the secret.',
         ]
         // A password field would drop the line breaks of a pasted key or certificate.

@@ -81,6 +81,7 @@ export function RebuildForm({ scope, ...form }: RebuildFormProps) {
         }}
         masked={{ secrets: entered.map(([name]) => name) }}
         confirm="Restore"
+        consentLabel="Continue despite these risks"
         held={missing.length > 0}
         hasField={false}
       >
