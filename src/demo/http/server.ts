@@ -24,6 +24,7 @@ import { statsRoutes } from './statsRoutes.ts'
 import { needsManager, notManager, swarmRoutes } from './swarmRoutes.ts'
 import { getDefaultNode } from './views.ts'
 import { volumeRoutes } from './volumeRoutes.ts'
+import { firewallRoutes } from './firewallRoutes.ts'
 
 const authBodySchema = z.looseObject({
   username: z.string().optional(),
@@ -80,6 +81,7 @@ export function createEngineServer(simulation: Simulation, now: () => number): S
     ...eventRoutes,
     ...changeRoutes,
     ...statsRoutes,
+    ...firewallRoutes,
     ...containerRoutes,
     ...hostRoutes,
     ...imageRoutes,

@@ -39,6 +39,8 @@ export class Cluster {
   readonly events: SwarmEvent[] = []
   /** The IDs of nodes whose firewall port the user has opened. */
   readonly openPorts = new Set<string>()
+  /** The addresses that may reach the swarm ports, by node ID. Null allows every address. */
+  readonly allowLists = new Map<string, Record<'saved' | 'active', string[] | null>>()
   /** Tasks that wait for a node. */
   readonly pending = new Set<DemoTask>()
   /** Called after each task state change. The orchestrator sets this. */

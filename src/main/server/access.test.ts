@@ -147,6 +147,8 @@ describe('an operator', () => {
       [
         "node.remove",
         "node.update",
+        "cluster.restrictPorts",
+        "cluster.unrestrictPorts",
         "cluster.rebuild",
         "swarm.init",
         "swarm.forceNew",

@@ -13,6 +13,7 @@ import type { ActionDescription, ActionLabels, Offer } from './describeAction.ts
 import { execInService } from './exec.ts'
 import * as images from './images.ts'
 import { createNetwork, removeNetwork } from './networks.ts'
+import * as firewall from './firewall.ts'
 import * as nodes from './nodes.ts'
 import * as previews from './previews.ts'
 import * as rebuild from './rebuild.ts'
@@ -59,6 +60,8 @@ const descriptions = [
   nodes.rebalance,
   nodes.openPort,
   nodes.testOverlay,
+  firewall.restrictPorts,
+  firewall.unrestrictPorts,
   stacks.deployStack,
   stacks.deployNewest,
   stacks.restoreStack,

@@ -50,6 +50,8 @@ export const finding = z.object({
     'kernel',
     'nfs',
     'firewall',
+    'sshPasswords',
+    'dockerTcp',
     'reachability',
   ]),
   severity: z.enum(['blocking', 'warning', 'fine']),
@@ -110,6 +112,8 @@ export const machineFacts = z.object({
   }),
   /** The packet filter in use, as far as the SSH user can detect it. */
   firewall: z.enum(['ufw', 'firewalld', 'nft', 'iptables', 'none', 'unknown']),
+  /** True if Swarmdeck's rules restrict the swarm ports. */
+  hasPortRules: z.boolean().optional(),
   /** Which of the relevant tools are installed, such as bash, python3, nc and tar. */
   tools: z.array(z.string()),
 })

@@ -91,9 +91,10 @@ export interface Host {
   /**
    * Demo hosts only. Returns simulated data: `counters` for /proc and cgroups, `past` for the swarm's recorded
    * metrics, and `network` for node-to-node routes blocked by a firewall. `openPort` unblocks routes to this host.
+   * `firewall` reads or changes the addresses that may reach the swarm ports.
    */
   readonly simulated?: (
-    what: 'counters' | 'past' | 'network' | 'openPort',
+    what: 'counters' | 'past' | 'network' | 'openPort' | 'firewall' | `firewall?command=${string}`,
     signal: AbortSignal,
   ) => Promise<unknown>
   /**

@@ -27,6 +27,8 @@ import { findStaleAddresses, assertNoStaleAddress } from './staleManagerAddress.
 import { mergeLabels, setAvailability, setLabels } from './updateNode.ts'
 import { refuseFloatingDatabases } from '../services/index.ts'
 import { hasEnded } from '../../core/state/taskPhase.ts'
+import { hasRestrictedPorts } from './network/firewall/removalSteps.ts'
+import { restrictPorts, unrestrictPorts } from './network/firewall/restrictionActions.ts'
 
 async function readNodeContext(
   reference: string,
@@ -136,7 +138,10 @@ const remove = defineAction<'node.remove'>({
       nodeContext.node.id === connectedNodeId
         ? null
         : await checkReachabilityForLeave(tools, nodeContext.node, signal)
-    return runInSlices(removePreview(action, { ...nodeContext, connected: connectedNodeId }, reachability))
+    const isRestricted = await hasRestrictedPorts(nodeContext.node, reachability, tools, signal)
+    return runInSlices(
+      removePreview(action, { ...nodeContext, connected: connectedNodeId }, reachability, isRestricted),
+    )
   },
   run: async (action, context) => {
     await waitForLeader(context)
@@ -164,6 +169,8 @@ export const nodeActions = {
   'node.remove': remove,
   'cluster.rebalance': rebalanceAction,
   'node.openPort': openPortAction,
+  'cluster.restrictPorts': restrictPorts,
+  'cluster.unrestrictPorts': unrestrictPorts,
   'cluster.testOverlay': testOverlayAction,
 }
 

@@ -29,6 +29,25 @@ export {
   type OverlayProbeOptions,
   type OverlayProbeResult,
 } from './network/overlay/probeOverlay.ts'
+export {
+  describeFailures,
+  formatLine,
+  getKnownAddresses,
+  readAllowList,
+  revokeServers,
+  runFirewallScript,
+  runOnNodes,
+  type GetNodeHost,
+} from './network/firewall/allowList.ts'
+export { applyRestriction } from './network/firewall/applyRestriction.ts'
+export { planRestriction } from './network/firewall/planRestriction.ts'
+export { readSwarmPorts, type SwarmPortStatus } from './network/firewall/readSwarmPorts.ts'
+export { removeRulesAfterLeave } from './network/firewall/removalSteps.ts'
+export {
+  allowListPath,
+  formatScriptCommand,
+  getRestrictCommands,
+} from './network/firewall/restrictionScript.ts'
 export { probeServers, type ProbeServer } from './network/probeServers.ts'
 export { findStaleAddress, findStaleAddresses, assertNoStaleAddress } from './staleManagerAddress.ts'
 export { isAvailableManager, forcible, quorumOf } from './quorum.ts'

@@ -16,6 +16,7 @@ import { checkReachabilityForLeave } from './reachability.ts'
 import { removeCommands } from './removePreview.ts'
 import { planRemoval, type RemoveAction } from './removePlan.ts'
 import { waitUntilDownStep, demoteStep, drainStep, leaveStep, removeStep } from './removeSteps.ts'
+import { hasRestrictedPorts, removeRulesStep, revokeNodeStep } from './network/firewall/removalSteps.ts'
 
 /** Changes nothing before the first step. Errors: see `planRemoval` and `checkDemotion`. */
 export async function removeNode(
@@ -35,6 +36,7 @@ export async function removeNode(
   const plan = planRemoval(action, { ...context, connected }, reachability)
   if (plan.demote)
     await checkDemotion(engine, { role: 'worker', node: id, force: action.force }, tools, signal)
+  const isRestricted = await hasRestrictedPorts(node, reachability, tools, signal)
   const status: NodeOperationStatus = { summary: `${hostname} is still in the swarm` }
   const steps: Step[] = [
     ...(plan.demote ? [demoteStep(node, action.force, status)] : []),
@@ -45,9 +47,14 @@ export async function removeNode(
       ? [drainStep(node, status), waitUntilEmptyStep(node, await runInSlices(planDrain(context)), status)]
       : []),
     ...(plan.leave === 'told'
-      ? [leaveStep(node, tools, action.force, status), waitUntilDownStep(node, status)]
+      ? [
+          leaveStep(node, tools, action.force, status),
+          ...(isRestricted ? [removeRulesStep(node, tools)] : []),
+          waitUntilDownStep(node, status),
+        ]
       : []),
     removeStep(node, action.force, plan, status),
+    ...(isRestricted ? [revokeNodeStep(node, tools)] : []),
   ].map((step) => tolerateRemovedNode(step, hostname, status))
   const summaries = { done: () => status.summary, describeState: () => describeStatus(status) }
   return {

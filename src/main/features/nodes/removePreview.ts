@@ -17,6 +17,7 @@ export function* removePreview(
   action: RemoveAction,
   context: DrainContext & RemoveContext,
   reachability: NodeReachability | null,
+  hasRestrictedPorts = false,
 ): SliceableWork<PreviewBody> {
   const { node, nodes } = context
   const { hostname } = node
@@ -36,6 +37,15 @@ export function* removePreview(
         ? [...describeDrain(node, drained, null), ...describeLastActiveNodes(context, context.together)]
         : []),
       ...describeLeave(hostname, plan, reachability),
+      ...(hasRestrictedPorts
+        ? [
+            consequence(
+              'ok',
+              `${hostname} is removed from the swarm port rules of the other nodes.`,
+              'If it leaves the swarm, its own swarm port rules are removed too.',
+            ),
+          ]
+        : []),
       consequence(
         'ok',
         'Images, volumes and stopped containers stay on the server.',

@@ -3,12 +3,14 @@
 import { joinCommand, maskedToken } from '../../../shared/actions/cluster.ts'
 import type { Repair, SetupStep } from '../../../shared/model/setup.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
+import { allowCommand, isPortRestriction, restrictCommands } from './firewallPlan.ts'
 import { overlayOptions } from './overlayOptions.ts'
 import type { RunSpec, MachineSpec } from './setupDocument.ts'
 
 export interface PlannedStep extends SetupStep {
   readonly id: string
-  readonly kind: 'prepare' | 'preflight' | 'init' | 'leaveOut' | 'join' | 'verify' | 'lock'
+  readonly kind:
+    'prepare' | 'preflight' | 'init' | 'leaveOut' | 'join' | 'verify' | 'allow' | 'restrict' | 'lock'
   /** IDs of the steps that must finish first. */
   readonly needs: readonly string[]
 }
@@ -31,7 +33,7 @@ export function planSteps(
   }
   // Fixes run in parallel across servers but in sequence on each one, because package managers would conflict.
   const lastPrepareStepIds = new Map<string, string>()
-  for (const { id, machineId, title, commands } of repairs) {
+  for (const { id, machineId, title, commands } of repairs.filter((each) => !isPortRestriction(each))) {
     const previousStepId = lastPrepareStepIds.get(machineId)
     const needs = previousStepId === undefined ? [] : [previousStepId]
     lastPrepareStepIds.set(
@@ -47,16 +49,27 @@ export function planSteps(
     commands: ['docker info', ...(spec.kind === 'join' ? ['docker node ls'] : [])],
     needs: [...lastPrepareStepIds.values()],
   })
+  const serversReadyId =
+    spec.firewall?.hasRules === true
+      ? add({
+          id: 'allow',
+          kind: 'allow',
+          machineId: null,
+          title: 'Allow the new servers on the swarm ports',
+          commands: [allowCommand],
+          needs: [preflightId],
+        })
+      : preflightId
   const swarm =
     first === null
-      ? preflightId
+      ? serversReadyId
       : add({
           id: `init:${first.id}`,
           kind: 'init',
           machineId: first.id,
           title: `Create the swarm on ${first.name}`,
           commands: initCommands(spec, first),
-          needs: [preflightId],
+          needs: [serversReadyId],
         })
   let previousStepId = swarm
   for (const { id, name } of spec.machines.filter((machine) => without.has(machine.id))) {
@@ -93,6 +106,17 @@ export function planSteps(
     commands: verifyCommands(spec),
     needs: joinStepIds,
   })
+  const lastStepId =
+    spec.firewall?.machineIds.some((id) => !without.has(id)) === true
+      ? add({
+          id: 'restrict',
+          kind: 'restrict',
+          machineId: null,
+          title: 'Restrict the swarm ports to the nodes',
+          commands: restrictCommands,
+          needs: [verifyStepId],
+        })
+      : verifyStepId
   if (spec.kind === 'new' && spec.options.autolock) {
     add({
       id: 'lock',
@@ -101,7 +125,7 @@ export function planSteps(
       title: 'Turn autolock on',
       commands: ['docker swarm update --autolock=true'],
       // Autolock must not be turned on until all managers have joined. See run/autolock.ts.
-      needs: [verifyStepId],
+      needs: [lastStepId],
     })
   }
   return steps

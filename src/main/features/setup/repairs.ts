@@ -1,5 +1,6 @@
 // Turns check findings into fixes that the setup can apply before servers join.
 import type { Finding, MachineCheck, Remedy, Repair, SetupChoices } from '../../../shared/model/setup.ts'
+import { isPortRestriction } from './firewallPlan.ts'
 
 /** A finding's remedies are usually alternatives, so only the first is offered. For blocked ports, all are needed. */
 const offeredRemedies = ({ about, severity, remedies }: Finding): readonly Remedy[] => {
@@ -20,7 +21,10 @@ export function isRepaired(finding: Finding, repairs: readonly Repair[]): boolea
 export function repairsOf(
   checks: readonly MachineCheck[],
   { repairs }: Pick<SetupChoices, 'repairs'>,
+  isNewSwarm = true,
 ): Repair[] {
+  // In an unrestricted swarm, one restricted node would silently block servers that later join manually.
+  const restrictsPorts = isNewSwarm || checks.some(({ facts }) => facts?.hasPortRules === true)
   const names = new Map(checks.map(({ machineId, facts }) => [machineId, facts?.hostname ?? machineId]))
   const found = new Map<string, Repair>()
   for (const { findings } of checks) {
@@ -43,7 +47,7 @@ export function repairsOf(
           finding: finding.text,
           needed: finding.severity === 'blocking',
           // Destructive fixes are never selected by default.
-          chosen: repairs[id] ?? destructive !== true,
+          chosen: repairs[id] ?? (isPortRestriction({ id }) ? restrictsPorts : destructive !== true),
         })
       }
     }

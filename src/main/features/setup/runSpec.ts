@@ -1,5 +1,6 @@
 // Builds the spec of a run from the user's choices, the check results and the recommendations.
 import type { MachineFacts, Finding, MachineCheck, MachinePlan, Setup } from '../../../shared/model/setup.ts'
+import { planFirewall } from './firewallPlan.ts'
 import { findReducedMtu } from './overlayOptions.ts'
 import { hostOf, notReadyError, validateAssignments, assertReady, type ReadinessInput } from './readiness.ts'
 import { recommendManagers } from './recommendManagers.ts'
@@ -129,6 +130,7 @@ export function buildRunSpec(input: RunSpecInput): RunSpec {
     options: optionsOf(input),
     verifyImage: choices.verifyImage,
     mtu: findReducedMtu(input.checks, advertised) ?? previous?.mtu ?? null,
+    ...planFirewall(input),
     swarmId: previous?.swarmId ?? null,
     managers: previous?.managers ?? [],
     doors: previous?.doors ?? [],

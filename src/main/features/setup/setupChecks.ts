@@ -61,7 +61,7 @@ export class SetupChecks {
       takenNames: this.#state.takenNames(),
       previous: spec,
       startedIds: new Set([...begun, ...skippedIds]),
-      repairs: repairsOf(checks, choices),
+      repairs: repairsOf(checks, choices, kind === 'new'),
     }
   }
 

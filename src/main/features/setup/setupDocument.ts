@@ -33,6 +33,8 @@ export const runSpec = z.object({
   managers: z.array(z.string()),
   /** The manager addresses (`host:port`) that servers were told to join. */
   doors: z.array(z.string()).default([]),
+  /** `hasRules` is true if existing swarm port rules must allow the new servers. `machineIds` lists the servers to restrict. */
+  firewall: z.object({ hasRules: z.boolean(), machineIds: z.array(z.string()) }).optional(),
   /** Node IDs by server ID, for servers that have joined. */
   nodeIds: z.record(z.string(), z.string()),
   /** `added` is true if this setup created the connection. Otherwise, `nameBefore` is the connection's original name. */

@@ -87,6 +87,8 @@ export const routes: readonly Route[] = [
   route('POST', '/api/swarm/node-updates', 'Update nodes one at a time', act('node.update')),
   route('GET', '/api/swarm/network-test', 'Get the latest network test', nodes.networkTest('network')),
   route('POST', '/api/swarm/network-test', 'Test the network between nodes', nodes.networkTest('testNetwork')),
+  route('POST', '/api/swarm/firewall', 'Restrict the swarm ports to the nodes', act('cluster.restrictPorts')),
+  route('DELETE', '/api/swarm/firewall', 'Remove the swarm port restriction', act('cluster.unrestrictPorts')),
 
   route('GET', '/api/swarm/services', 'List services', call('services', 'list')),
   route('POST', '/api/swarm/services', 'Create a service', services.create),

@@ -8,6 +8,7 @@ import { RebuildForm } from '../backups/rebuild/RebuildForm.tsx'
 import { ActivateDialog } from '../nodes/ActivateDialog.tsx'
 import { UpdateNodesDialog } from '../nodeUpdates/UpdateNodesDialog.tsx'
 import { DrainDialog } from '../nodes/DrainDialog.tsx'
+import { RestrictPortsDialog } from '../nodes/network/RestrictPortsDialog.tsx'
 import { RebalanceDialog } from '../nodes/RebalanceDialog.tsx'
 import { RemoveNodeDialog } from '../nodes/RemoveNodeDialog.tsx'
 import { RoleDialog } from '../nodes/RoleDialog.tsx'
@@ -84,6 +85,7 @@ export function ActionDialog({ connectionId, actions, onTitle, onClose }: Action
     return <RemoveWithVolumesDialog {...common} action={first} />
   }
   if (first.kind === 'node.update') return <UpdateNodesDialog {...common} action={first} />
+  if (first.kind === 'cluster.restrictPorts') return <RestrictPortsDialog {...common} action={first} />
   if (first.kind === 'node.drain') {
     return <DrainDialog {...common} actions={[first, ...rest.filter((each) => each.kind === first.kind)]} />
   }

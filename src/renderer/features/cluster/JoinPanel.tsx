@@ -9,6 +9,7 @@ import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import typography from '../../ui/typography.module.css'
+import { ActionButton } from '../actions/ActionButton.tsx'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { notifyError } from '../connections/notifyError.ts'
@@ -65,6 +66,17 @@ export function JoinPanel({ connectionId, details }: JoinPanelProps) {
             masked={details.maskedTokens.manager}
             joinAddress={details.joinAddress}
           />
+          <div className={classes.join}>
+            <div className={classes.joinHead}>
+              <span className={classes.joinDescription}>
+                If the swarm ports are restricted, allow a server’s address before you run a join command.
+                “Add servers” does this for you.
+              </span>
+              <ActionButton size="xs" action={{ kind: 'cluster.restrictPorts' }}>
+                Restrict swarm ports…
+              </ActionButton>
+            </div>
+          </div>
         </>
       )}
     </Panel>

@@ -5,6 +5,7 @@ import type { MachineFacts } from '../../../../shared/model/setup.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import type { PacketLossCause } from './explainPacketLoss.ts'
 import { diagnoseRoutes } from './diagnoseRoutes.ts'
+import { restrictionChain } from './firewall/restrictionScript.ts'
 import { startProbers } from './startProbers.ts'
 import { readPortOwners } from './portOwners.ts'
 import { swarmPorts } from './testNetwork.ts'
@@ -140,7 +141,10 @@ function toProbeOutcome(
   cause: PacketLossCause | undefined,
 ): Partial<ReachProbe> {
   const { state = 'unable', sent = 0, arrived = 0, latencyMs = null } = tried ?? {}
-  if (state === 'open' || state === 'closed')
+  // These packets reached the server, and the setup adds the sender to Swarmdeck's rules before it joins.
+  const isAllowedBySetup =
+    target.facts.hasPortRules === true && cause?.rule.includes(restrictionChain) === true
+  if (state === 'open' || state === 'closed' || isAllowedBySetup)
     return { state: 'open', sent, arrived: Math.max(1, arrived), latencyMs }
   if (state === 'unable') return { reason: `${source.name} needs bash or Python 3 to send test packets.` }
   if (state === 'unclear')

@@ -5,6 +5,7 @@ import type { Step } from '../../../core/actions/steps.ts'
 import { planSteps, type PlannedStep } from '../plan.ts'
 import type { MachineSpec } from '../setupDocument.ts'
 import { lock } from './autolock.ts'
+import { allowServers, removePortRules, restrictPorts } from './firewall.ts'
 import { init } from './init.ts'
 import { join } from './join.ts'
 import { skipMachine } from './skipMachine.ts'
@@ -39,6 +40,10 @@ export function buildAddSteps(
         return join
       case 'verify':
         return verify
+      case 'allow':
+        return allowServers
+      case 'restrict':
+        return restrictPorts
       case 'lock':
         return lock
       default:
@@ -81,6 +86,10 @@ export function buildRemoveSteps(run: RunState): Step[] {
   for (const machine of orderedManagers) {
     steps.push(removalStep(machine, dependencyIds))
     dependencyIds = [`out:${machine.id}`]
+  }
+  if (spec.firewall !== undefined) {
+    const title = 'Remove the swarm port rules of these servers'
+    steps.push(toStep(run, { id: 'rules', machineId: null, title, needs: dependencyIds }, removePortRules))
   }
   return steps
 }

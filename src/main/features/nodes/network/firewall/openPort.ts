@@ -1,5 +1,7 @@
 // Builds the commands that open a Swarm port to the other nodes only, for each supported firewall tool.
 import type { RuleLocation } from './readRules.ts'
+import { formatExtraLine } from './allowList.ts'
+import { formatScriptCommand, restrictionChain } from './restrictionScript.ts'
 
 /** A port to open, from the point of view of the node with the firewall. */
 export interface PortOpening {
@@ -28,6 +30,11 @@ export function getOpenPortCommands(
     const all = peers.map(build)
     return { commands: all.map(([command]) => command), undo: all.map(([, undo]) => undo) }
   }
+  if ('chain' in location && location.chain === restrictionChain)
+    return forEachPeer((peer) => [
+      formatScriptCommand(['allow', formatExtraLine(peer)]),
+      formatScriptCommand(['revoke', formatExtraLine(peer)]),
+    ])
   const isInbound = direction === 'in'
   switch (location.tool) {
     case 'ufw':

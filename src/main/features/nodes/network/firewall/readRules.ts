@@ -31,11 +31,21 @@ export interface FirewallRules {
 }
 
 /** Read-only. Each tool's output follows a header line with its name. */
-const script = (address: string): string => String.raw`
+export const buildRulesScript = (extraSections: string): string => String.raw`
 LC_ALL=C; export LC_ALL
 exec 2>/dev/null
 has() { command -v "$1" >/dev/null; }
 part() { printf '\n=== %s\n' "$1"; }
+${extraSections}
+for tool in ${iptablesTools.join(' ')}; do
+  part $tool; if has $tool-save; then $tool-save -c; fi
+done
+part nft; if has nft; then nft -a list ruleset; fi
+part end
+`
+
+const script = (address: string): string =>
+  buildRulesScript(String.raw`
 part os; (. /etc/os-release; printf '%s|%s|%s|%s\n' "$ID" "$VERSION_ID" "$PRETTY_NAME" "$ID_LIKE")
 own=$(ip -o addr show to ${address} | head -n 1)
 part own; echo "$own"
@@ -45,13 +55,7 @@ if has firewall-cmd && [ "$(firewall-cmd --state)" = running ]; then
   zone=$(firewall-cmd --get-zone-of-interface="$(echo "$own" | cut -d' ' -f2)") || zone=$(firewall-cmd --get-default-zone)
   echo "$zone"
   firewall-cmd --zone="$zone" --list-rich-rules
-fi
-for tool in ${iptablesTools.join(' ')}; do
-  part $tool; if has $tool-save; then $tool-save -c; fi
-done
-part nft; if has nft; then nft -a list ruleset; fi
-part end
-`
+fi`)
 
 /**
  * Returns null without root access or if the node does not respond.
@@ -72,14 +76,17 @@ export async function readRules(
   }
 }
 
-/** Returns null if the script's output is incomplete. */
-export function parseRules(output: string): FirewallRules | null {
-  const sections = new Map(
+export const splitSections = (output: string): Map<string, string> =>
+  new Map(
     output.split(/^=== /m).map((part) => {
       const end = part.indexOf('\n')
       return [part.slice(0, end).trim(), part.slice(end + 1).trim()] as const
     }),
   )
+
+/** Returns null if the script's output is incomplete. */
+export function parseRules(output: string): FirewallRules | null {
+  const sections = splitSections(output)
   if (!sections.has('end')) return null
   const getSection = (name: string): string => sections.get(name) ?? ''
   const [id = '', version = '', name = '', like = ''] = getSection('os').split('|')

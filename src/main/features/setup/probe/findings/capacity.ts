@@ -1,5 +1,4 @@
-// Findings about a server's disk space, memory, kernel and firewall.
-import { assertNever } from '../../../../../shared/errors.ts'
+// Findings about a server's disk space, memory and kernel.
 import type { Finding, MachineFacts } from '../../../../../shared/model/setup.ts'
 import { formatPreciseBytes } from '../../../../../shared/text/units.ts'
 import {
@@ -127,23 +126,4 @@ function moduleRemedies(target: RemedyTarget, { os }: MachineFacts, module: stri
       note: 'Installs extra modules for the running kernel. To undo this, remove the package.',
     }),
   ]
-}
-
-export function firewallFinding({ reading }: Inspection): Finding {
-  const { firewall } = reading.facts
-  switch (firewall) {
-    case 'none':
-      return passed('firewall', 'No firewall detected')
-    case 'unknown':
-      return passed('firewall', 'Firewall rules cannot be read without root access')
-    case 'ufw':
-    case 'firewalld':
-      return passed('firewall', `${firewall} is active`)
-    case 'nft':
-      return passed('firewall', 'nftables rules are active')
-    case 'iptables':
-      return passed('firewall', 'iptables rules are active')
-    default:
-      return assertNever(firewall)
-  }
 }

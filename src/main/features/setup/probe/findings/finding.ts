@@ -10,6 +10,8 @@ export interface Inspection {
   readonly address: string
   readonly reading: MachineReading
   readonly engine: EngineStatus
+  /** The swarm ports that the firewall leaves open to every address. Undefined if the rules could not be read. */
+  readonly openPorts?: readonly string[] | undefined
 }
 
 export type FindingTopic = Finding['about']

@@ -4,7 +4,10 @@ import type { Finding } from '../../../../../shared/model/setup.ts'
 import type { Host, Shell } from '../../../../core/hosts/host.ts'
 import { classifySudoError } from '../../../../core/hosts/sudoPassword.ts'
 import { toAppError } from '../../../../core/docker/toAppError.ts'
-import { diskFinding, firewallFinding, kernelFinding, memoryFinding } from '../findings/capacity.ts'
+import { remoteAccessScript } from '../../../../core/hosts/remoteAccess.ts'
+import { allowListPath, readSwarmPorts } from '../../../nodes/index.ts'
+import { exposureFindings } from '../findings/exposure.ts'
+import { diskFinding, kernelFinding, memoryFinding } from '../findings/capacity.ts'
 import { clockFinding } from '../findings/clock.ts'
 import { dockerFindings } from '../findings/docker.ts'
 import { blocking, toRemedyTarget, type Inspection } from '../findings/finding.ts'
@@ -17,6 +20,7 @@ import { parseMachine } from './parseMachine.ts'
 import type { MachineReading } from './machineReading.ts'
 
 const INSPECT_TIMEOUT_MS = 25_000
+const DEFAULT_DATA_PATH_PORT = 4789
 
 /** Throws only if the signal aborts. */
 export async function inspectMachine(
@@ -32,7 +36,15 @@ export async function inspectMachine(
     onStep('Checking the system, Docker and the clock')
     const [read, engine] = await Promise.all([readMachine(shell, now, deadline), queryEngine(host, deadline)])
     const reading = withEngine(read, engine)
-    const inspection: Inspection = { machineId, address: host.address, reading, engine }
+    const ports =
+      reading.facts.root === 'none' ? null : await readSwarmPorts(host, DEFAULT_DATA_PATH_PORT, deadline)
+    const inspection: Inspection = {
+      machineId,
+      address: host.address,
+      reading,
+      engine,
+      openPorts: ports?.open,
+    }
     return { facts: reading.facts, findings: findingsOf(inspection) }
   } catch (error) {
     signal.throwIfAborted()
@@ -89,7 +101,7 @@ export function findingsOf(inspection: Inspection): Finding[] {
     diskFinding(inspection),
     memoryFinding(inspection),
     kernelFinding(inspection),
-    firewallFinding(inspection),
+    ...exposureFindings(inspection),
   ]
 }
 
@@ -221,7 +233,8 @@ if [ "$(id -u)" = 0 ] || [ -n "$R" ]; then
   if has iptables-save; then $R iptables-save | grep '^:INPUT DROP\|^-A INPUT ' | head -n 20 | each iptables; fi
   if has nft; then $R nft list chains | grep '^table\|hook input' | each nftables; fi
 fi
-
+if [ -e ${allowListPath} ]; then say portRules yes; fi
+${remoteAccessScript}
 say end .
 `
   .trimStart()

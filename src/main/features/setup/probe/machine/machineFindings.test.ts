@@ -26,7 +26,10 @@ describe('server findings', () => {
     const inspection = loadInspection('debianSid', respondingEngine())
     const found = findingsOf(inspection)
     expect(new Set(found.map(({ about }) => about)).size).toBe(found.length)
-    expect(found.filter(({ severity }) => severity !== 'fine').map(({ about }) => about)).toEqual(['kernel'])
+    expect(found.filter(({ severity }) => severity !== 'fine').map(({ about }) => about)).toEqual([
+      'kernel',
+      'firewall',
+    ])
     expect(found.every(({ severity, reason }) => (severity === 'fine') === (reason === ''))).toBe(true)
   })
 

@@ -1,5 +1,6 @@
 // The parsed output of the inspection script: the public facts, plus details that only the findings need.
 import type { MachineFacts } from '../../../../../shared/model/setup.ts'
+import type { RemoteAccess } from '../../../../core/hosts/remoteAccess.ts'
 
 export interface MachineReading {
   /** `docker` and `swarm` come from files and processes. Values from the Docker API override them. */
@@ -8,6 +9,7 @@ export interface MachineReading {
   readonly system: string
   /** Empty unless sudo failed. */
   readonly sudoError: string
+  readonly remoteAccess: RemoteAccess
   /** True if the `docker` command is Podman's compatibility wrapper. */
   readonly podman: boolean
   /** True if the Docker CLI is installed but dockerd is not. */

@@ -1,6 +1,7 @@
 // Parses the output of `machineScript`. Missing, truncated or malformed values become unknown, never an error.
 import { X509Certificate } from 'node:crypto'
 import type { MachineFacts } from '../../../../../shared/model/setup.ts'
+import { parseRemoteAccess } from '../../../../core/hosts/remoteAccess.ts'
 import { ScriptLines } from '../../../../core/hosts/scriptLines.ts'
 import { parseAddresses } from '../../../../core/hosts/serverAddresses.ts'
 import type { MachineReading } from './machineReading.ts'
@@ -47,10 +48,12 @@ export function parseMachine(output: string): MachineReading {
       addresses: parseAddresses(lines),
       modules: modulesOf(lines.all('module')),
       firewall: firewallOf(lines),
+      ...(lines.has('portRules') ? { hasPortRules: true } : {}),
       tools: lines.all('tool'),
     },
     system: lines.first('system'),
     sudoError: lines.first('sudo'),
+    remoteAccess: parseRemoteAccess(lines),
     podman,
     isDaemonMissing: command && !installed,
     snap,

@@ -1,0 +1,102 @@
+// Reads and changes the list of addresses that may reach a node's swarm ports.
+import { z } from 'zod'
+import { allowedAddress } from '../../../../../shared/actions/firewall.ts'
+import type { SwarmNode } from '../../../../../shared/model/node.ts'
+import { errorMessage } from '../../../../../shared/util/errorMessage.ts'
+import { formatList } from '../../../../core/actions/consequence.ts'
+import type { Host } from '../../../../core/hosts/host.ts'
+import { forEachConcurrent } from '../../../../core/jobs/forEachConcurrent.ts'
+import { getNodeAddress } from '../../../../core/nodeLinks/knownNodes.ts'
+import { allowListPath, extraMarker, getShellLines, type ScriptCommand } from './restrictionScript.ts'
+
+export type GetNodeHost = (nodeId: string, signal: AbortSignal) => Promise<Host>
+
+const NODE_TIMEOUT_MS = 30_000
+const MAX_CONCURRENT_NODES = 16
+
+const isAddress = (text: string): boolean => allowedAddress.safeParse(text).success
+export const parseLine = (line: string): string[] => line.split(',').filter(isAddress)
+export const formatLine = (addresses: readonly string[]): string =>
+  [...new Set(addresses)].filter(isAddress).join(',')
+export const formatExtraLine = (address: string): string => `${extraMarker},${address}`
+export const isExtraLine = (line: string): boolean => line.startsWith(`${extraMarker},`)
+export const listsAny = (line: string, addresses: readonly string[]): boolean =>
+  line.split(',').some((each) => addresses.includes(each))
+
+/** The addresses that Docker reports. A manager may advertise a different address than it connects from. */
+export const getKnownAddresses = (node: SwarmNode): string[] =>
+  [getNodeAddress(node), getNodeAddress({ ...node, address: '' })].filter(
+    (address) => isAddress(address) && address !== '127.0.0.1',
+  )
+
+export const parseAllowList = (text: string): string[] | null =>
+  /^\d+\n/.test(text) ? text.trim().split('\n').slice(1) : null
+
+/** Returns null if the node's ports are not restricted. Needs no root access. */
+export async function readAllowList(host: Host, signal: AbortSignal): Promise<string[] | null> {
+  if (host.simulated !== undefined)
+    return z.object({ lines: z.array(z.string()).nullable() }).parse(await host.simulated('firewall', signal))
+      .lines
+  const shell = await host.shell(signal)
+  return parseAllowList(
+    await shell.runOrThrow(`[ ! -e ${allowListPath} ] || cat ${allowListPath}`, { signal }),
+  )
+}
+
+export async function runFirewallScript(
+  host: Host,
+  command: ScriptCommand,
+  signal: AbortSignal,
+): Promise<void> {
+  if (host.simulated !== undefined) {
+    await host.simulated(`firewall?command=${encodeURIComponent(command.join(' '))}`, signal)
+    return
+  }
+  const shell = await host.shell(signal)
+  await shell.runOrThrow(['set -e', ...getShellLines(command)].join('\n'), { signal, asRoot: true })
+}
+
+export interface NodeFailure {
+  readonly id: string
+  readonly hostname: string
+  readonly reason: string
+}
+
+/** Runs `work` for each node with a timeout, and returns the failures. Without a signal, it cannot be canceled. */
+export async function runOnNodes<N extends Pick<SwarmNode, 'id' | 'hostname'>>(
+  nodes: readonly N[],
+  getHost: GetNodeHost,
+  work: (host: Host, signal: AbortSignal, node: N) => Promise<void>,
+  signal = new AbortController().signal,
+): Promise<NodeFailure[]> {
+  const failures: NodeFailure[] = []
+  await forEachConcurrent(nodes, MAX_CONCURRENT_NODES, async (node) => {
+    const deadline = AbortSignal.any([signal, AbortSignal.timeout(NODE_TIMEOUT_MS)])
+    try {
+      await work(await getHost(node.id, deadline), deadline, node)
+    } catch (error) {
+      failures.push({ id: node.id, hostname: node.hostname, reason: errorMessage(error) })
+    }
+  })
+  signal.throwIfAborted()
+  return failures
+}
+
+/** Removes servers from the ready nodes' lists. A server that has rejoined as another node stays allowed. */
+export function revokeServers(
+  addresses: readonly string[],
+  remaining: readonly SwarmNode[],
+  getHost: GetNodeHost,
+): Promise<NodeFailure[]> {
+  const inUse = remaining.flatMap(getKnownAddresses)
+  const ready = remaining.filter(({ state }) => state === 'ready')
+  return runOnNodes(ready, getHost, async (host, signal) => {
+    const lines = (await readAllowList(host, signal)) ?? []
+    const stale = lines.filter((line) => listsAny(line, addresses) && !listsAny(line, inUse))
+    if (stale.length > 0) await runFirewallScript(host, ['revoke', ...stale], signal)
+  })
+}
+
+/** Names the nodes and gives the first reason. */
+export const describeFailures = (failures: readonly NodeFailure[]): string =>
+  `${formatList(failures.map(({ hostname }) => hostname))} (${failures[0]?.reason.replace(/\.$/, '') ?? ''})`

@@ -1,0 +1,146 @@
+// Decides whether a firewall lets a new connection from an unknown address through. If a rule has a condition that
+// is not understood, both outcomes are followed, so a port counts as closed only if every path drops the packet.
+
+export interface Packet {
+  readonly family: 4 | 6
+  readonly proto: 'tcp' | 'udp'
+  readonly port: number
+  /** The interface of the default route. Empty if unknown. */
+  readonly device: string
+}
+
+/** Null if it is unknown whether the condition holds. */
+type Match = boolean | null
+interface Rule {
+  readonly conditions: readonly Match[]
+  /** `accept`, `drop`, `reject`, `return`, `jump` or `goto`. */
+  readonly verdict: string
+  readonly target: string
+}
+interface Chain {
+  /** Set only for a chain that the kernel calls for incoming packets. */
+  policy?: string
+  readonly rules: Rule[]
+}
+type Table = Map<string, Chain>
+
+function passes(table: Table): boolean {
+  const cache = new Map<string, Set<string>>()
+  const getOutcomes = (name: string): Set<string> => {
+    const cached = cache.get(name)
+    if (cached !== undefined) return cached
+    const outcomes = new Set<string>()
+    cache.set(name, outcomes)
+    // A target that is not a chain, such as LOG, has no rules and therefore returns.
+    for (const { conditions, verdict, target } of table.get(name)?.rules ?? []) {
+      if (conditions.includes(false)) continue
+      const results = new Set(verdict === 'jump' || verdict === 'goto' ? getOutcomes(target) : [verdict])
+      const continues = verdict === 'jump' && results.delete('return')
+      for (const result of results) outcomes.add(result)
+      if (!continues && !conditions.includes(null)) return outcomes
+    }
+    return outcomes.add('return')
+  }
+  return [...table].every(
+    ([name, { policy }]) =>
+      policy === undefined ||
+      getOutcomes(name).has('accept') ||
+      (policy === 'accept' && getOutcomes(name).has('return')),
+  )
+}
+
+/** @param key an iptables option or an nftables expression */
+function matchCondition(key: string, isNegated: boolean, list: string, packet: Packet): Match {
+  const values = list.split(/[\s,{}"]+/).filter((each) => each !== '')
+  const some = (test: (value: string) => boolean): boolean => values.some(test) !== isNegated
+  if (/^(-m|--comment)$/.test(key)) return true
+  if (/^(-s|--src-range|saddr)$/.test(key)) return some((each) => each.endsWith('/0'))
+  if (key === '--match-set') return values[1] === 'src' ? isNegated : null
+  if (list.startsWith('@')) return null
+  if (/^(-p|l4proto|protocol|nexthdr)$/.test(key)) return some((each) => each === packet.proto)
+  if (/^(--ctstate|--state|state|status)$/.test(key)) return some((each) => /^new$/i.test(each))
+  if (/^(--ctdir|--dst-type|--pol)$/.test(key)) return some((each) => /^(ORIGINAL|LOCAL|none)$/.test(each))
+  if (key === 'nfproto') return some((each) => each === `ipv${packet.family}`)
+  if (/^(--dports?|dport)$/.test(key))
+    return some((range) => {
+      const [from = 0, to = from] = range.split(/[:-]/).map(Number)
+      return packet.port >= from && packet.port <= to
+    })
+  if (/^(-i|iif|iifname)$/.test(key) && (packet.device !== '' || values.join() === 'lo'))
+    return some((each) =>
+      /[+*]$/.test(each) ? packet.device.startsWith(each.slice(0, -1)) : each === packet.device,
+    )
+  return null
+}
+
+/** @param saved the output of `iptables-save` for the packet's family */
+export function passesIptables(saved: string, packet: Packet): boolean {
+  return saved.split(/^\*/m).every((text) => {
+    const table: Table = new Map()
+    for (const [, name = '', policy = ''] of text.matchAll(/^:(\S+) (\S+)/gm))
+      table.set(name, {
+        rules: [],
+        ...(/^(INPUT|PREROUTING)$/.test(name) ? { policy: policy.toLowerCase() } : {}),
+      })
+    const rules = text.replaceAll(/"(?:\\.|[^"\\\n])*"/g, 'text').matchAll(/-A (\S+)(.*) -([jg]) (\S+)/g)
+    for (const [, name = '', options = '', flag, target = ''] of rules) {
+      const conditions = [...options.matchAll(/(! )?(-\S+)((?: [^-!\s]\S*)*)/g)].map(
+        ([, not, key = '', list = '']) => matchCondition(key, not !== undefined, list, packet),
+      )
+      const isFinal = /^(ACCEPT|DROP|REJECT|RETURN)$/.test(target)
+      const verdict = isFinal ? target.toLowerCase() : flag === 'g' ? 'goto' : 'jump'
+      table.get(name)?.rules.push({ conditions, verdict, target })
+    }
+    return passes(table)
+  })
+}
+
+const nftCondition =
+  /\b(?:(?:ip6?|tcp|udp|th|ct|meta) )?(saddr|dport|l4proto|protocol|nexthdr|nfproto|state|status|iifname|iif) (!= )?(\{[^}]*\}|[^\s.]\S*)/g
+
+function parseNftRules(line: string, packet: Packet): Rule[] {
+  const [, selector, entries] = /^(.*) vmap \{(.*)\}/.exec(line) ?? []
+  if (entries !== undefined)
+    return entries
+      .split(',')
+      .flatMap((entry) => parseNftRules(`${selector} ${entry.trim().replace(' : ', ' ')}`, packet))
+  if (line.includes('vmap @')) return [{ conditions: [null], verdict: 'accept', target: '' }]
+  const [, text = '', verdict, target = ''] =
+    /^(.*?)(?:^| )(accept|drop|reject|return|jump|goto)(?: (\S+)|$)/.exec(line) ?? []
+  if (verdict === undefined) return []
+  const family = packet.family === 4 ? 'ip' : 'ip6'
+  // An expression that reads a header, such as `tcp dport`, also requires that protocol.
+  const headers = [
+    ...text.matchAll(
+      /(?:^| )(ip6?|tcp|udp|icmp|icmpv6|igmp) (?:[sd]addr|[sd]port|type|flags|protocol|nexthdr)/g,
+    ),
+  ]
+  const conditions: Match[] = headers.map(([, header]) => header === family || header === packet.proto)
+  // Concatenations such as `ip saddr . tcp dport` are not evaluated.
+  if (text.includes(' . ')) return [{ conditions: [...conditions, null], verdict, target }]
+  for (const [, key = '', not, list = ''] of text.matchAll(nftCondition))
+    conditions.push(
+      /^ip6?$/.test(list) ? list === family : matchCondition(key, not !== undefined, list, packet),
+    )
+  if (text.replaceAll(nftCondition, '').trim() !== '') conditions.push(null)
+  return [{ conditions, verdict, target }]
+}
+
+/** @param ruleset the output of `nft list ruleset` */
+export function passesNftables(ruleset: string, packet: Packet): boolean {
+  const decorations = / # handle \d+| comment ".*"|counter packets \d+ bytes \d+ ?|\blog (prefix ".*?" ?)?/g
+  return ruleset.split(/^table /m).every((text) => {
+    if (!text.startsWith('inet ') && !text.startsWith(packet.family === 4 ? 'ip ' : 'ip6 ')) return true
+    const table: Table = new Map()
+    for (const block of text
+      .replaceAll(decorations, '')
+      .split(/^\s*chain /m)
+      .slice(1)) {
+      const [header = '', ...lines] = block.split('\n').map((line) => line.trim())
+      const [, policy] = /hook (?:input|prerouting) .*policy (\w+);/.exec(block) ?? []
+      const rules = lines.flatMap((line) => parseNftRules(line, packet))
+      table.set(header.split(' ')[0] ?? '', { rules, ...(policy === undefined ? {} : { policy }) })
+    }
+    return passes(table)
+  })
+}

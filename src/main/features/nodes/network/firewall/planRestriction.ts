@@ -1,0 +1,110 @@
+// Collects the addresses that must reach the swarm ports, and the nodes whose firewall Swarmdeck can change.
+import { AppError } from '../../../../../shared/errors.ts'
+import type { SwarmNode } from '../../../../../shared/model/node.ts'
+import type { Engine } from '../../../../core/docker/engine.ts'
+import { readServerAddresses } from '../../../../core/hosts/serverAddresses.ts'
+import { readClusterInfo } from '../../../../core/state/read/info.ts'
+import { listNodes } from '../../../../core/state/read/nodes.ts'
+import {
+  describeFailures,
+  formatExtraLine,
+  formatLine,
+  getKnownAddresses,
+  isExtraLine,
+  listsAny,
+  parseLine,
+  readAllowList,
+  runOnNodes,
+  type GetNodeHost,
+  type NodeFailure,
+} from './allowList.ts'
+
+export interface RestrictionPlan {
+  readonly dataPathPort: number
+  /** The nodes that take part in the network test. */
+  readonly ready: readonly SwarmNode[]
+  readonly targets: readonly SwarmNode[]
+  /** Nodes that stay allowed, but whose own firewall cannot be changed. */
+  readonly skipped: readonly NodeFailure[]
+  /** The new allow list. */
+  readonly lines: readonly string[]
+  readonly isUpdate: boolean
+}
+
+interface RestrictionOptions {
+  readonly allow?: readonly string[]
+  readonly revoke?: readonly string[]
+  /** The nodes to change. Default: all. */
+  readonly nodeIds?: readonly string[]
+}
+
+/** Changes nothing. Errors: `nodeLink.none` if a ready node has no shell, `host.rootNeeded` if no node can be changed. */
+export async function planRestriction(
+  engine: Engine,
+  getHost: GetNodeHost,
+  { allow = [], revoke = [], nodeIds }: RestrictionOptions,
+  signal: AbortSignal,
+): Promise<RestrictionPlan> {
+  const [info, nodes] = await Promise.all([readClusterInfo(engine, signal), listNodes(engine, signal)])
+  const ready = nodes.filter(({ state }) => state === 'ready')
+  const addresses = new Map<string, string[]>()
+  const lists = new Map<string, string[] | null>()
+  const unreachable = await runOnNodes(
+    ready,
+    getHost,
+    async (host, deadline, { id }) => {
+      lists.set(id, await readAllowList(host, deadline))
+      // All addresses are allowed, because Docker does not report which one a node uses for overlay traffic.
+      addresses.set(id, await readServerAddresses(host, deadline))
+    },
+    signal,
+  )
+  if (unreachable.length > 0)
+    throw new AppError(
+      'nodeLink.none',
+      `Swarmdeck cannot run commands on ${describeFailures(unreachable)}.`,
+      {
+        hint: 'The new rules must be tested from every node. Connect to the nodes over SSH on the Nodes page, then try again.',
+      },
+    )
+  const selected = nodes.filter(({ id }) => nodeIds?.includes(id) ?? true)
+  const skipped = await runOnNodes(
+    selected.filter(({ id }) => lists.has(id)),
+    getHost,
+    async (host, deadline) => {
+      if (host.simulated === undefined)
+        await (await host.shell(deadline)).runOrThrow('true', { signal: deadline, asRoot: true })
+    },
+    signal,
+  )
+  for (const { id, hostname } of selected)
+    if (!lists.has(id)) skipped.push({ id, hostname, reason: 'The node is down.' })
+  const targets = selected.filter(({ id }) => !skipped.some((each) => each.id === id))
+  if (targets.length === 0)
+    throw new AppError(
+      'host.rootNeeded',
+      `Swarmdeck cannot change the firewall of ${describeFailures(skipped)}.`,
+    )
+  // The managers' lists take precedence, so that a worker cannot open the other nodes to a subnet.
+  const managerLines = ready.flatMap(({ id, role }) => (role === 'manager' ? (lists.get(id) ?? []) : []))
+  const saved = [
+    ...new Set(managerLines.length > 0 ? managerLines : [...lists.values()].flatMap((list) => list ?? [])),
+  ]
+  const nodeLines = nodes.map((node) => {
+    const known = getKnownAddresses(node)
+    const others = addresses.get(node.id) ?? saved.filter((line) => listsAny(line, known)).flatMap(parseLine)
+    return formatLine([...known, ...others])
+  })
+  const extras = [...saved.filter(isExtraLine).flatMap(parseLine), ...allow].filter(
+    (address) => !revoke.includes(address) && !nodeLines.some((line) => listsAny(line, [address])),
+  )
+  const lines = [...new Set([...nodeLines, ...extras.map(formatExtraLine)])].filter((line) => line !== '')
+  return {
+    dataPathPort: info.dataPathPort || 4789,
+    ready,
+    targets,
+    skipped,
+    lines,
+    isUpdate: saved.length > 0,
+  }
+}

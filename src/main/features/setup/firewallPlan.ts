@@ -1,0 +1,31 @@
+// Decides how a setup changes the swarm port rules.
+import type { Repair } from '../../../shared/model/setup.ts'
+import { formatScriptCommand, getRestrictCommands } from '../nodes/index.ts'
+import type { ReadinessInput } from './readiness.ts'
+import type { RunSpec } from './setupDocument.ts'
+
+export const restrictRemedyId = 'firewall.restrict'
+export const restrictCommands = getRestrictCommands('SECONDS', 'DATA_PORT', ['NODE_ADDRESSES'])
+export const allowCommand = formatScriptCommand(['allow', 'NODE_ADDRESSES'])
+
+/** Unlike other fixes, this fix runs after the servers have joined, because it needs the network test. */
+export const isPortRestriction = ({ id }: Pick<Repair, 'id'>): boolean => id.endsWith(`/${restrictRemedyId}`)
+
+/** Falls back to the previous run's plan, because check results are lost on restart. */
+export function planFirewall({
+  checks,
+  choices,
+  repairs,
+  previous,
+}: ReadinessInput): Pick<RunSpec, 'firewall'> {
+  const hasRules =
+    previous?.firewall?.hasRules === true || checks.some(({ facts }) => facts?.hasPortRules === true)
+  const machineIds = choices.machines
+    .map(({ id }) => id)
+    .filter((machineId) => {
+      const id = `${machineId}/${restrictRemedyId}`
+      const wasPlanned = previous?.firewall?.machineIds.includes(machineId) === true
+      return repairs.find((each) => each.id === id)?.chosen ?? (wasPlanned && choices.repairs[id] !== false)
+    })
+  return hasRules || machineIds.length > 0 ? { firewall: { hasRules, machineIds } } : {}
+}

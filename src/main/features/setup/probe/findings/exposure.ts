@@ -1,0 +1,68 @@
+// Findings about the services that a server exposes: the swarm ports, SSH passwords and the Docker API.
+import type { Finding } from '../../../../../shared/model/setup.ts'
+import { restrictCommands, restrictRemedyId } from '../../firewallPlan.ts'
+import { manualRemedy, passed, rootRemedy, toRemedyTarget, warning, type Inspection } from './finding.ts'
+
+const risk =
+  'Overlay network traffic has no authentication, so only the other nodes should reach the swarm ports.'
+
+function firewallFinding(inspection: Inspection): Finding {
+  const {
+    openPorts,
+    reading: { facts },
+  } = inspection
+  if (facts.root === 'none')
+    return warning(
+      'firewall',
+      'The swarm ports may be open to everyone',
+      `${risk} Swarmdeck needs root access to check and restrict them.`,
+    )
+  if (openPorts?.length === 0 && facts.hasPortRules !== true)
+    return passed('firewall', 'The firewall blocks unknown addresses from the swarm ports')
+  const text =
+    facts.hasPortRules === true
+      ? 'The swarm port rules are from an earlier setup'
+      : `The swarm ports ${openPorts === undefined ? 'may be' : 'would be'} open to everyone`
+  return warning('firewall', text, risk, [
+    rootRemedy(toRemedyTarget(inspection), {
+      id: restrictRemedyId,
+      label: 'Restrict the swarm ports',
+      commands: restrictCommands,
+      note: `${risk} Swarmdeck cannot see your provider’s firewall. This fix runs after the servers have joined, persists after a reboot, and is undone if the network test fails. SSH and published ports are not affected.`,
+    }),
+  ])
+}
+
+export function exposureFindings(inspection: Inspection): Finding[] {
+  const { acceptsPasswords, plainTcp } = inspection.reading.remoteAccess
+  const target = toRemedyTarget(inspection)
+  const findings = [firewallFinding(inspection)]
+  if (acceptsPasswords === true)
+    findings.push(
+      warning(
+        'sshPasswords',
+        'SSH accepts passwords',
+        'Passwords can be guessed. You can continue and fix this later.',
+        [
+          manualRemedy(target, {
+            id: 'ssh.keysOnly',
+            label: 'Allow only SSH keys',
+            commands: [
+              "sed -i '1i PasswordAuthentication no' /etc/ssh/sshd_config",
+              'sshd -t && (systemctl reload ssh || systemctl reload sshd)',
+            ],
+            note: 'First check that you and Swarmdeck can log in with a key, or you will be locked out. Then run the commands as root.',
+          }),
+        ],
+      ),
+    )
+  if (plainTcp.length > 0)
+    findings.push(
+      warning(
+        'dockerTcp',
+        `Docker listens on ${plainTcp.join(', ')} without TLS authentication`,
+        'Anyone who can reach this port has root access to the server. Remove the address from “hosts” in /etc/docker/daemon.json or from the -H option of dockerd, then restart Docker. Swarm does not need it.',
+      ),
+    )
+  return findings
+}

@@ -1,0 +1,134 @@
+// The setup steps that install, update and remove the swarm port rules.
+import { AppError } from '../../../../shared/errors.ts'
+import { pluralize } from '../../../core/actions/consequence.ts'
+import { readServerAddresses } from '../../../core/hosts/serverAddresses.ts'
+import { listNodes } from '../../../core/state/read/nodes.ts'
+import {
+  applyRestriction,
+  describeFailures,
+  formatLine,
+  getKnownAddresses,
+  planRestriction,
+  readAllowList,
+  removeRulesAfterLeave,
+  revokeServers,
+  runFirewallScript,
+  runOnNodes,
+  type GetNodeHost,
+} from '../../nodes/index.ts'
+import { managerEngine } from './managerEngine.ts'
+import type { RunContext, StepHandler } from './stepHandler.ts'
+
+const STEP_TIMEOUT_MS = 15 * 60_000
+
+/** The returned function accepts a node ID or the ID of a server in the setup. */
+const createHostGetter =
+  ({ spec, tools }: RunContext): GetNodeHost =>
+  async (id, signal) => {
+    const machine = spec.machines.find((each) => each.id === id || spec.nodeIds[each.id] === id)
+    return machine === undefined ? tools.memberHost(id, signal) : tools.host(machine.id)
+  }
+
+const listServers = ({ spec, skippedIds }: RunContext) =>
+  spec.machines
+    .filter(({ id }) => !skippedIds.has(id))
+    .map(({ id, name, address }) => ({ id, hostname: name, address }))
+
+const listMembers = async (context: RunContext) =>
+  context.spec.kind === 'new' ? [] : listNodes(await managerEngine(context), context.signal)
+
+/** Only adds addresses to existing rules, so it cannot interrupt traffic between the nodes. */
+export const allowServers: StepHandler = {
+  timeoutMs: STEP_TIMEOUT_MS,
+  cancelable: true,
+  run: async (context) => {
+    const getHost = createHostGetter(context)
+    const servers = listServers(context)
+    const members = await listMembers(context)
+    const lines: string[] = []
+    // An unreachable server is reported by its join step.
+    await runOnNodes(
+      servers,
+      getHost,
+      async (host, signal, { address }) => {
+        lines.push(formatLine([address, ...(await readServerAddresses(host, signal))]))
+      },
+      context.signal,
+    )
+    const memberLines = members
+      .map((node) => formatLine(getKnownAddresses(node)))
+      .filter((line) => line !== '')
+    const restricted = new Set<string>()
+    const failures = await runOnNodes(
+      [...members, ...servers],
+      getHost,
+      async (host, signal, node) => {
+        if ('state' in node && node.state !== 'ready') throw new Error('The node is down.')
+        if (lines.length === 0 || (await readAllowList(host, signal)) === null) return
+        restricted.add(node.id)
+        // A new server may have rules from an earlier swarm, which would block the members.
+        await runFirewallScript(host, ['allow', ...lines, ...('state' in node ? [] : memberLines)], signal)
+      },
+      context.signal,
+    )
+    const blocking = failures.filter(({ id }) => restricted.has(id))
+    if (blocking.length > 0)
+      throw new AppError(
+        'engine.failed',
+        `The swarm port rules could not be updated on ${describeFailures(blocking)}.`,
+        {
+          hint: 'These rules would block the new servers. Check that Swarmdeck has root access there, then resume the setup.',
+        },
+      )
+    const summary = `Updated the rules on ${pluralize(restricted.size, 'server')}`
+    return failures.length === 0 ? summary : `${summary}; not checked: ${describeFailures(failures)}`
+  },
+}
+
+export const restrictPorts: StepHandler = {
+  timeoutMs: STEP_TIMEOUT_MS,
+  cancelable: true,
+  run: async (context) => {
+    const { spec, signal, report } = context
+    const getHost = createHostGetter(context)
+    const nodeIds = spec.firewall?.machineIds.flatMap((id) => spec.nodeIds[id] ?? []) ?? []
+    const engine = await managerEngine(context)
+    try {
+      return await applyRestriction(
+        await planRestriction(engine, getHost, { nodeIds }, signal),
+        getHost,
+        report,
+        signal,
+      )
+    } catch (error) {
+      if (!(error instanceof AppError) || signal.aborted) throw error
+      throw new AppError(error.code, error.message, {
+        hint: `${error.hint} To finish without this fix, deselect “Restrict the swarm ports” and resume the setup.`,
+        cause: error,
+      })
+    }
+  },
+}
+
+/** An unreachable server is reported, but does not block the undo. */
+export const removePortRules: StepHandler = {
+  timeoutMs: STEP_TIMEOUT_MS,
+  cancelable: false,
+  run: async (context) => {
+    const getHost = createHostGetter(context)
+    const servers = listServers(context)
+    const failures = [
+      ...(await runOnNodes(
+        servers,
+        getHost,
+        async (host, signal) => void (await removeRulesAfterLeave(host, signal)),
+      )),
+      ...(await revokeServers(
+        servers.map(({ address }) => address),
+        await listMembers(context),
+        getHost,
+      )),
+    ]
+    return failures.length === 0 ? 'Done' : `Rules may remain on ${describeFailures(failures)}`
+  },
+}

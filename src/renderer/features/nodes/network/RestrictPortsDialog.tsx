@@ -1,0 +1,40 @@
+// Restricts the swarm ports to the nodes, and edits the additional addresses that may reach them.
+import { TextInput } from '@mantine/core'
+import type { ActionInput } from '../../../../shared/actions/index.ts'
+import { monoText } from '../../../ui/form/inputProps.ts'
+import { useFormState } from '../../../ui/form/useFormState.ts'
+import type { ActionDialogProps } from '../../actions/useActionDialog.tsx'
+import { DraftActionForm } from '../../actions/DraftActionForm.tsx'
+import { validateAction } from '../../actions/validateAction.ts'
+
+interface RestrictPortsDialogProps extends Omit<ActionDialogProps, 'actions'> {
+  readonly action: Extract<ActionInput, { kind: 'cluster.restrictPorts' }>
+}
+
+const split = (text: string): string[] => text.split(/[\s,]+/).filter((each) => each !== '')
+
+export function RestrictPortsDialog({ action, ...props }: RestrictPortsDialogProps) {
+  const form = useFormState({
+    initial: { allow: action.allow?.join(', ') ?? '', revoke: action.revoke?.join(', ') ?? '' },
+    validate: ({ allow, revoke }) =>
+      validateAction({ ...action, allow: split(allow), revoke: split(revoke) }),
+  })
+  return (
+    <DraftActionForm {...props} action={form.data} confirm="Restrict ports">
+      <TextInput
+        label="Also allow"
+        description="Optional. Addresses or subnets of servers that you join manually."
+        placeholder="10.0.0.7, 10.0.1.0/24"
+        {...form.text('allow')}
+        {...monoText}
+        data-autofocus
+      />
+      <TextInput
+        label="Stop allowing"
+        description="Optional. Addresses or subnets that you allowed earlier."
+        {...form.text('revoke')}
+        {...monoText}
+      />
+    </DraftActionForm>
+  )
+}

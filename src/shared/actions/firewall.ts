@@ -1,0 +1,34 @@
+// Actions that restrict the swarm ports to the nodes.
+import { z } from 'zod'
+import { describeAction, labelsFor } from './describeAction.ts'
+
+const addressOrSubnet = z.union([z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()])
+export const allowedAddress = z
+  .string()
+  .refine(
+    (text) => /^[\da-f.:]+(\/[1-9]\d*)?$/i.test(text) && addressOrSubnet.safeParse(text).success,
+    'Enter an IP address or a subnet other than /0, such as 10.0.0.7 or 10.0.0.0/24.',
+  )
+const addresses = z.array(allowedAddress).max(100, 'Enter at most 100 addresses.').default([])
+const onCluster = labelsFor('cluster')
+
+/** Installs or updates the rules. Addresses in `allow` stay allowed until a later action lists them in `revoke`. */
+export const restrictPorts = describeAction(
+  z.object({ kind: z.literal('cluster.restrictPorts'), allow: addresses, revoke: addresses }),
+  {
+    role: 'admin',
+    verb: () => 'Restrict the swarm ports of',
+    labels: () =>
+      onCluster('cluster', 'Restricting the swarm ports', 'restrict the swarm ports to the nodes'),
+    // The commands depend on the addresses of the nodes, so the preview supplies them.
+    commands: () => [],
+  },
+)
+
+export const unrestrictPorts = describeAction(z.object({ kind: z.literal('cluster.unrestrictPorts') }), {
+  role: 'admin',
+  verb: () => 'Remove the swarm port restriction of',
+  labels: () =>
+    onCluster('cluster', 'Removing the swarm port restriction', 'remove the swarm port restriction'),
+  commands: () => [],
+})
