@@ -25,6 +25,7 @@ import { createBackupsFeature } from './features/backups/index.ts'
 import { createClusterFeature, findStaleAddress } from './features/cluster/index.ts'
 import { createConnectionsFeature } from './features/connections/index.ts'
 import { createDatabasesFeature } from './features/databases/index.ts'
+import { createExposureFeature } from './features/exposure/index.ts'
 import { createForwardsFeature } from './features/forwards/index.ts'
 import { createImagesFeature } from './features/images/index.ts'
 import { createLogsFeature } from './features/logs/index.ts'
@@ -247,6 +248,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     createSecretsFeature(core),
     createNetworksFeature(core),
     createLogsFeature(core),
+    createExposureFeature(core, { operations: () => operations.operations.list() }),
     createStandaloneFeature(core),
     createDatabasesFeature(),
     createRebuildFeature(core, {

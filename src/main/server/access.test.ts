@@ -145,6 +145,7 @@ describe('an operator', () => {
     const kinds = action.options.map(({ shape }) => shape.kind.value)
     expect(kinds.filter((kind) => getRequiredRole({ kind }) === 'admin')).toMatchInlineSnapshot(`
       [
+        "cluster.installSshKey",
         "node.remove",
         "node.update",
         "cluster.restrictPorts",
@@ -563,6 +564,7 @@ const bodies: Readonly<Record<string, unknown>> = {
   'POST /api/people': { name: 'me', role: 'admin' },
   'POST /api/swarm/init': swarmBody,
   'POST /api/swarm/join': { ...swarmBody, remoteAddrs: ['10.0.0.2'], joinToken: 'SWMTKN-1-a-b' },
+  'POST /api/swarm/ssh-key': { nodes: ['demo-node1'], keyFile: '~/.ssh/id_ed25519' },
   'POST /api/swarm/machines': { machines: ['root@127.0.0.1'] },
   'PUT /api/swarm/nodes/:node/availability': { availability: 'drain' },
   'PUT /api/swarm/nodes/:node/labels': { labels: {} },

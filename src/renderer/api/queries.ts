@@ -106,6 +106,14 @@ export const singlePointsQuery = (client: Client, connectionId: string, services
     refetchInterval: services > 300 ? 20_000 : 4_000,
   })
 
+/** @param services the service count. Large swarms are polled less often. */
+export const exposureQuery = (client: Client, connectionId: string, services: number) =>
+  queryOptions({
+    queryKey: [...keys.connection(connectionId), 'exposure'],
+    queryFn: ({ signal }) => client.exposure.review({ connectionId }, { signal }),
+    refetchInterval: ({ state }) => (state.data?.checking ? 1_000 : services > 300 ? 20_000 : 4_000),
+  })
+
 /** Includes stopped tasks that Docker still has. */
 export const nodeTasksQuery = (client: Client, connectionId: string, id: string) =>
   queryOptions({

@@ -11,6 +11,7 @@ import * as cluster from './cluster.ts'
 import * as databases from './databases.ts'
 import type { ActionDescription, ActionLabels, Offer } from './describeAction.ts'
 import { execInService } from './exec.ts'
+import * as exposure from './exposure.ts'
 import * as images from './images.ts'
 import { createNetwork, removeNetwork } from './networks.ts'
 import * as firewall from './firewall.ts'
@@ -51,6 +52,7 @@ const descriptions = [
   services.createService,
   execInService,
   replaceTask,
+  exposure.installSshKey,
   nodes.setAvailability,
   nodes.labelNode,
   nodes.changeRole,

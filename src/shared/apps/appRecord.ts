@@ -15,6 +15,7 @@ import {
 import type { SwarmNode } from '../model/node.ts'
 import type { Service } from '../model/service.ts'
 import { portAddress } from '../network/portAddress.ts'
+import { isDatabasePort } from '../databases/databasePorts.ts'
 
 const appLabelKey = 'swarmdeck.app'
 const appRecordSchema = z.object({
@@ -184,7 +185,7 @@ export function appsOf(serviceList: Iterable<Service>, nodes: Iterable<SwarmNode
       const { id, name, image, labels, ports, running, desired } = service
       const route = readAppAddress(name, labels)
       const isSecure = labels[`traefik.http.routers.${name}.tls`] === 'true'
-      const [port] = ports
+      const port = ports.find(({ target }) => !isDatabasePort({ image: '', labels }, target))
       const url =
         route !== null
           ? `${isSecure ? 'https' : 'http'}://${route.domains[0]}${route.path}`

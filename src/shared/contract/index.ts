@@ -11,6 +11,7 @@ import { buildsContract } from './builds.ts'
 import { clusterContract } from './cluster.ts'
 import { configsContract } from './configs.ts'
 import { connectionsContract } from './connections.ts'
+import { exposureContract } from './exposure.ts'
 import { forwardsContract } from './forwards.ts'
 import type { Contract, InputOf, Method, OutputOf, ParsedInputOf } from './define.ts'
 import { imagesContract } from './images.ts'
@@ -38,6 +39,7 @@ export const contract = {
   app: appContract,
   connections: connectionsContract,
   cluster: clusterContract,
+  exposure: exposureContract,
   nodes: nodesContract,
   nodeUpdates: nodeUpdatesContract,
   services: servicesContract,

@@ -11,6 +11,7 @@ import {
   planItem,
   resolveImage,
   serviceDrift,
+  servicePorts,
   stackCheck,
   stackName,
   stackPlan,
@@ -69,6 +70,11 @@ export const stacksContract = {
     }),
     { clusters: 'none', stacks: { about: variablesIn } },
   ),
+  /** Returns the files without these published ports. Saves nothing. */
+  unpublishPorts: query(z.object({ source: stackSource, ports: servicePorts }), stackSource, {
+    clusters: 'none',
+    stacks: stackIndependent,
+  }),
   /**
    * Compares the files with the live stack without changing anything. The main process keeps the plan for an
    * hour, for use by `stack.deploy`. Errors: `compose.invalid` (details.problems), Docker errors.

@@ -17,6 +17,7 @@ export const failureCause = z.object({
     'restart',
     'sameNode',
     'oneReplica',
+    'database',
   ]),
   /** A sentence, such as `Only node4 meets node.labels.disk==ssd.` */
   text: z.string(),

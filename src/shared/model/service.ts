@@ -155,6 +155,9 @@ export const service = z.object({
   data: serviceData,
   /** Only on services that run a database. */
   database: databaseStorage.optional(),
+  mountsDockerSocket: z.boolean().optional(),
+  /** The names of password variables that the image could read from a secret instead. */
+  plainPasswords: z.array(z.string()).optional(),
   withoutData: z.array(withoutData),
   /** How long a new task may take to pass its health check. 0 if there is no check. */
   healthCheckMs: z.number(),

@@ -266,6 +266,13 @@ export const newObjectName = z.object({
 export type NewObjectName = z.infer<typeof newObjectName>
 
 /** A problem that blocks a deploy, or something the user should know beforehand. */
+/** A service's key in the Compose file, and some of its container ports. */
+export const servicePorts = z.object({
+  service: z.string().max(255),
+  targets: z.array(z.number().int().min(1).max(65_535)).max(65_535),
+})
+export type ServicePorts = z.infer<typeof servicePorts>
+
 export const planFinding = z.object({
   severity: z.enum(['error', 'warning', 'note']),
   /** For example, `plan.networkMissing`, `plan.portTaken`, `plan.noNodeFits`. */
@@ -279,6 +286,8 @@ export const planFinding = z.object({
   place: composeLocation.nullable(),
   /** Writing this name into the files resolves the finding. */
   newName: newObjectName.optional(),
+  /** Removing these ports from the files resolves the finding. */
+  unpublish: servicePorts.optional(),
   /** Creating this volume resolves the finding. */
   newVolume: z
     .object({

@@ -77,3 +77,19 @@ function parseIpv6(text: string): { readonly version: 6; readonly value: bigint 
   if (!all.every((group) => /^[0-9a-fA-F]{1,4}$/.test(group))) return null
   return { version: 6, value: all.reduce((value, group) => value * 65_536n + BigInt(`0x${group}`), 0n) }
 }
+
+const PRIVATE_SUBNETS = [
+  '10.0.0.0/8',
+  '172.16.0.0/12',
+  '192.168.0.0/16',
+  '100.64.0.0/10',
+  '127.0.0.0/8',
+  '169.254.0.0/16',
+  'fc00::/7',
+  'fe80::/10',
+  '::1/128',
+]
+
+/** Whether the address cannot be routed on the internet. */
+export const isPrivateAddress = (address: string): boolean =>
+  PRIVATE_SUBNETS.some((subnet) => isWithin(address, subnet))

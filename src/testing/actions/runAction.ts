@@ -6,6 +6,7 @@ import { appActions } from '../../main/features/apps/actions.ts'
 import { backupActions } from '../../main/features/backups/actions.ts'
 import { clusterActions } from '../../main/features/cluster/actions.ts'
 import { databaseActions } from '../../main/features/databases/actions.ts'
+import { createSshKeyActions } from '../../main/features/exposure/installSshKey.ts'
 import { imageActions } from '../../main/features/images/actions.ts'
 import { networkActions } from '../../main/features/networks/actions.ts'
 import { nodeActions } from '../../main/features/nodes/actions.ts'
@@ -29,6 +30,7 @@ const table = bindTools(
     ...backupActions,
     ...clusterActions,
     ...databaseActions,
+    ...createSshKeyActions('/nonexistent'),
     ...imageActions,
     ...networkActions,
     ...nodeActions,

@@ -1,7 +1,7 @@
 // Access to one server's shell and Docker engine. Node connections, setup and backups are built on this.
 import type { Duplex } from 'node:stream'
 import type { TerminalSize } from '../../../shared/model/terminal.ts'
-import type { Endpoint } from '../../../shared/model/connection.ts'
+import type { Endpoint, SshAuth } from '../../../shared/model/connection.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { PromptUser } from '../endpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
@@ -107,6 +107,8 @@ export interface Host {
    * Errors: `ssh.*`, `port.closed`.
    */
   connect?(address: string, port: number, signal: AbortSignal): Promise<Duplex>
+  /** Logs in again as the same user, with only `auth`, and runs a command. SSH only. Errors: `ssh.*`, `host.noShell`. */
+  testLogin?(auth: SshAuth, signal: AbortSignal): Promise<void>
   /** Rejects new work, then closes and resolves once active terminals, transfers and connections have finished. */
   leave?(): Promise<void>
   /** Closes immediately, interrupting any active work. */

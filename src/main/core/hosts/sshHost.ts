@@ -1,7 +1,7 @@
 // An SSH host. Its shell and Docker engine share one connection, which is opened on demand.
 import type { Duplex } from 'node:stream'
 import { AppError } from '../../../shared/errors.ts'
-import type { SshEndpoint } from '../../../shared/model/connection.ts'
+import type { SshAuth, SshEndpoint } from '../../../shared/model/connection.ts'
 import type { TerminalSize } from '../../../shared/model/terminal.ts'
 import { hopName } from '../endpoints/endpoint.ts'
 import type { Engine } from '../docker/engine.ts'
@@ -25,6 +25,7 @@ export class SshHost implements Host {
   /** Includes draining connections, which accept no new work but are still in use. */
   readonly #allConnections = new Set<SshHostConnection>()
   readonly #shell: Shell
+  readonly #withAuth: (auth: SshAuth) => SshHost
   #closed = false
 
   constructor(
@@ -34,6 +35,10 @@ export class SshHost implements Host {
     options: { rejectedPasswords: RejectedPasswords; getPrompter?: () => PromptUser | null; idleMs?: number },
   ) {
     this.address = hostAddress(endpoint)
+    this.#withAuth = (auth) =>
+      new SshHost({ ...endpoint, auth }, { hops: [null, ...secrets.hops.slice(1)] }, deps, {
+        rejectedPasswords: options.rejectedPasswords,
+      })
     this.#connection = new SharedResource(
       async (signal) => {
         const ssh = await openSshLink(endpoint, secrets, deps, {
@@ -85,6 +90,15 @@ export class SshHost implements Host {
 
   async connect(address: string, port: number, signal: AbortSignal): Promise<Duplex> {
     return (await this.#get(signal)).connect(address, port, signal)
+  }
+
+  async testLogin(auth: SshAuth, signal: AbortSignal): Promise<void> {
+    const host = this.#withAuth(auth)
+    try {
+      await (await host.shell(signal)).runOrThrow('true', { signal })
+    } finally {
+      await host.close()
+    }
   }
 
   async leave(): Promise<void> {

@@ -218,7 +218,7 @@ function observeUsage(
           because: null,
           remedy:
             of === 'service'
-              ? 'Increase the service’s limit, or spread the work over more replicas.'
+              ? 'Increase the service’s limit, or find the cause of the load.'
               : metric === 'disk'
                 ? 'Open the Machine tab on the node’s page to see disk usage and free up space.'
                 : null,

@@ -18,6 +18,7 @@ import {
 import { formatList } from '../../core/actions/consequence.ts'
 import type { SliceableWork } from '../../core/jobs/runInSlices.ts'
 import { isLive } from '../services/index.ts'
+import { isDatabase } from '../../../shared/databases/databasePorts.ts'
 
 export interface DrainContext {
   readonly node: SwarmNode
@@ -330,6 +331,7 @@ function findScaleUpBlocker({ service }: ServiceMove): string | null {
   if (ports.length > 0) return `it publishes ${formatList(ports)} in host mode`
   const { written } = service.data
   if (written.length > 0) return `two tasks would write to ${formatList(written)} at once`
+  if (isDatabase(service)) return 'two tasks of a database would have separate data'
   if (service.health === 'updating' || service.health === 'rollingBack') return 'its update is in progress'
   return service.health === 'paused' ? 'its update is paused' : null
 }

@@ -15,6 +15,7 @@ import type { ClusterState } from '../../core/state/clusterState.ts'
 import type { DrainContext, PlacementIndex, ServiceMove } from './drainPlan.ts'
 import { quorumOf, faultToleranceOf } from './quorum.ts'
 import { capitalize } from '../../../shared/text/strings.ts'
+import { isDatabase, publishesDatabasePort } from '../../../shared/databases/databasePorts.ts'
 
 export type FailureAnalysisState = Pick<ClusterState, 'nodes' | 'services' | 'tasks' | 'backups'>
 
@@ -67,7 +68,7 @@ const obstacleKinds: Readonly<Partial<Record<Obstacle, FailureCause['kind']>>> =
 const obstacleRemedies: Readonly<Partial<Record<Obstacle, string>>> = {
   platform: 'Build the image for the other nodes’ architectures too.',
   plugin: 'Install the plugin on a second node.',
-  hostPort: 'Free the port on a second node, or publish it in ingress mode.',
+  hostPort: 'Free the port on a second node.',
   full: 'Increase its maximum replicas per node, or add a node.',
   resources: 'Free capacity on another node, lower its reservation, or add a node.',
 }
@@ -165,12 +166,20 @@ export function causesOf({ move, outcome }: ServiceImpact, context: DrainContext
     addCause(
       'hostPort',
       `It publishes ${formatList(ports)} in host mode, so it is reachable only through ${host}.`,
-      `Publish ${ports.length === 1 ? 'it' : 'them'} in ingress mode, so that every node accepts requests.`,
+      publishesDatabasePort(service)
+        ? 'Connect to the database by its service name instead of through a published port.'
+        : `Publish ${ports.length === 1 ? 'it' : 'them'} in ingress mode, so that every node accepts requests.`,
     )
   }
   if (service.mode.kind !== 'replicated' || localData.length > 0 || outcome === 'fewer') return causes
   const { replicas } = service.mode
-  if (replicas === 1) {
+  if (replicas === 1 && (isDatabase(service) || publishesDatabasePort(service))) {
+    addCause(
+      'database',
+      'It is a database with one replica.',
+      'Keep one replica, because replicas do not share data. For failover, use the database’s own replication.',
+    )
+  } else if (replicas === 1) {
     const canScale = outcome === 'interrupted' && written.length === 0 && ports.length === 0
     const scale = { kind: 'service.scale', service: service.name, replicas: 2, from: 1 } as const
     addCause(

@@ -201,3 +201,15 @@ test('reports a single-node swarm once instead of once per service', async () =>
     'node1 is the only node that accepts tasks',
   ])
 })
+
+test('never suggests a second replica or an ingress port for a database', async () => {
+  const services = [
+    serviceOf('cache', { image: 'redis:7' }),
+    serviceOf('db', { image: 'postgres:15', ports: hostPort }),
+  ]
+  const points = await getSinglePointsOfFailure(
+    createState(services, [taskOf('cache.1', 'node4'), taskOf('db.1', 'node5')]),
+  )
+  expect(points).toHaveLength(2)
+  expect(JSON.stringify(points)).not.toMatch(/2 replicas|service\.scale|ingress/)
+})

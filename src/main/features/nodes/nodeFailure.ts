@@ -186,7 +186,7 @@ function interruptedFindings(interrupted: readonly ServiceImpact[], context: Dra
       'Docker waits about 15 s for an unresponsive node before it reschedules tasks.',
       rest.length === 1
         ? { remedies: causes.map(({ remedy }) => remedy), action: causes[0]?.action ?? null }
-        : { remedies: ['Run 2 replicas of each service that supports it.'] },
+        : { remedies: ['Run 2 replicas of each stateless service. Keep databases at one replica.'] },
     ),
   ]
 }

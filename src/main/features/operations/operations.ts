@@ -190,6 +190,10 @@ export class Operations {
     return this.#list.find(id)
   }
 
+  list(): readonly Operation[] {
+    return this.#list.all()
+  }
+
   get(id: string): Operation {
     return this.#list.get(id)
   }

@@ -11,13 +11,14 @@ const services = [
   sampleService({ id: 's1', name: 'shop_web', stack: 'shop', ports: [port(8080)] }),
   sampleService({ id: 's2', name: 'shop_api', stack: 'shop', ports: [port(8081)] }),
   sampleService({ id: 's3', name: 'db' }),
+  sampleService({ id: 's4', name: 'shop_db', stack: 'shop', image: 'postgres:15', ports: [port(5432)] }),
 ]
 const deploy = {
   action: { kind: 'stack.deploy', stack: 'shop', plan: 'p' },
   target: { kind: 'stack', id: null, name: 'shop' },
 } as const
 
-it('lists every port of a stack, and avoids nodes without the routing mesh', () => {
+it('lists every port of a stack except database ports, and avoids nodes without the routing mesh', () => {
   const state = sampleState({ nodes, services })
   expect(describePublishedUrls(deploy, state)).toBe(
     'Open http://10.0.0.1:8080 (shop_web, node1) and http://10.0.0.1:8081 (shop_api, node1)',

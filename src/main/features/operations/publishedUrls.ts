@@ -5,6 +5,7 @@ import { portAddress } from '../../../shared/network/portAddress.ts'
 import { formatList } from '../../core/actions/consequence.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { findNodesWithoutMesh } from '../../core/state/health/routingMesh.ts'
+import { isDatabasePort } from '../../../shared/databases/databasePorts.ts'
 
 const DEPLOY_ACTIONS: ReadonlySet<Action['kind']> = new Set<Action['kind']>([
   'service.create',
@@ -27,12 +28,13 @@ export function describePublishedUrls(
   const nodesWithoutMesh = new Set(findNodesWithoutMesh(state))
   const nodes = [...state.nodes.values()]
   const meshNodes = nodes.filter(({ hostname }) => !nodesWithoutMesh.has(hostname))
-  const urls = deployed.flatMap(({ id, name, ports }) => {
+  const urls = deployed.flatMap(({ id, name, ports, image, labels }) => {
     const running = [...state.tasks.values()].filter(
       (task) => task.serviceId === id && task.phase === 'running',
     )
     const runsOn = new Set(running.flatMap(({ nodeId }) => nodeId ?? []))
     return ports.flatMap((port) => {
+      if (isDatabasePort({ image, labels }, port.target)) return []
       const address = portAddress(port, port.mode === 'host' ? nodes : meshNodes, runsOn)
       return address === null
         ? []

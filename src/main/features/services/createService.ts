@@ -17,6 +17,9 @@ import { meshCause, meshRemedy, findNodesWithoutMesh } from '../../core/state/he
 import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
 import { defineAction } from '../../core/actions/defineAction.ts'
 import { loadSpecNames } from './referenceResolver.ts'
+import { describeExposure } from './exposureWarnings.ts'
+import { containsDockerSocket } from '../../../shared/services/serviceExposure.ts'
+import { nonDatabasePorts } from '../../../shared/databases/databasePorts.ts'
 
 export type CreateAction = ActionOf<'service.create'>
 
@@ -243,7 +246,13 @@ export function createPreview(
       describeStart(draft, state),
       ...describePlacement(draft, state),
       ...checkPortConflicts(draft.ports, state.services.values()),
-      ...checkRoutingMesh(draft.ports, state),
+      ...checkRoutingMesh(nonDatabasePorts(draft), state),
+      ...describeExposure({
+        ...draft,
+        mountsDockerSocket: draft.mounts.some(
+          (mount) => mount.type === 'bind' && containsDockerSocket(mount.source),
+        ),
+      }),
       ...checkNetworks(draft, state),
       consequence(
         'idle',

@@ -31,6 +31,9 @@ import { scalePreview } from './scale.ts'
 import { liveTasks, formatTaskLocation, type ServiceContext } from './serviceContext.ts'
 import { specFacts } from './specSummary.ts'
 import { loadSpecNames } from './referenceResolver.ts'
+import { describeExposure } from './exposureWarnings.ts'
+import { toExposedService } from '../../../shared/services/serviceExposure.ts'
+import { nonDatabasePorts } from '../../../shared/databases/databasePorts.ts'
 
 type EditAction = ActionOf<'service.edit'>
 
@@ -158,8 +161,14 @@ export function editPreview(action: EditAction, context: ServiceContext, names: 
       ...findUnschedulable([{ name: service.name, spec: after }], [...nodes.values()]).map(
         ({ message, hint }) => consequence('bad', message, hint),
       ),
+      ...(changesField('ports') || changesField('mounts')
+        ? describeExposure(toExposedService(service.name, after))
+        : []),
       ...(changesField('ports')
-        ? [...checkPortConflicts(readPorts(after), others), ...checkRoutingMesh(readPorts(after), context)]
+        ? [
+            ...checkPortConflicts(readPorts(after), others),
+            ...checkRoutingMesh(nonDatabasePorts(toExposedService(service.name, after)), context),
+          ]
         : []),
     ],
     settings: {

@@ -10,6 +10,7 @@ import { liveTasks, formatTaskLocation, formatPublishedPorts, type ServiceContex
 import { estimateCapacity } from './estimateCapacity.ts'
 import { specFacts } from './specSummary.ts'
 import { defineAction } from '../../core/actions/defineAction.ts'
+import { isDatabase } from '../../../shared/databases/databasePorts.ts'
 
 export type ScaleAction = ActionOf<'service.scale'>
 
@@ -75,6 +76,15 @@ function describeScaleUp(
   return [
     consequence('busy', `${pluralize(added, 'more task')} ${added === 1 ? 'starts' : 'start'}.`, reservation),
     describeCapacity(),
+    ...(isDatabase(service) && (replicasOf(raw.Spec) ?? 0) + added > 1
+      ? [
+          consequence(
+            'warn',
+            'Replicas of a database do not share data.',
+            'Unless you have set up replication, clients reach separate databases under one name. Tasks that share a volume can corrupt it.',
+          ),
+        ]
+      : []),
   ]
 
   function describeCapacity(): Consequence {

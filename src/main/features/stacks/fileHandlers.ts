@@ -8,8 +8,12 @@ import { readRepository } from './files/readRepository.ts'
 import { readStackFolder } from './files/readStackFolder.ts'
 import { withInheritedVariables, type RevisionStores } from './inheritedVariables.ts'
 import type { ShareProfiles } from '../storage/index.ts'
+import { unpublishPorts } from './planExposure.ts'
 
-export type StackFileHandlers = Pick<Handlers['stacks'], 'adapt' | 'readFolder' | 'readGit'>
+export type StackFileHandlers = Pick<
+  Handlers['stacks'],
+  'adapt' | 'unpublishPorts' | 'readFolder' | 'readGit'
+>
 
 export function stackFileHandlers(
   git: GitDeps,
@@ -21,6 +25,7 @@ export function stackFileHandlers(
       const env = redactEnv(withInheritedVariables(source, stacks).source.env, source.env)
       return adaptStack(source, stack, choices, env, shares.list(), nodes, managers)
     },
+    unpublishPorts: async ({ source, ports }) => unpublishPorts(source, ports),
     readFolder: ({ path }, { signal }) => readStackFolder(path, signal),
     readGit: async (location, { signal }) => (await readRepository(location, git, signal)).source,
   }

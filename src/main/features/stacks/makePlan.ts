@@ -46,6 +46,7 @@ import { getPath, textOf } from '../../../shared/util/json.ts'
 import { type LiveSwarm, readLiveSwarm } from './liveStack.ts'
 import type { NodeQuery, NodeInspection } from './inspectNodes.ts'
 import { lookUpImages } from './lookUpImages.ts'
+import { findExposures, listNonDatabasePorts } from './planExposure.ts'
 import { planNetworks } from './planNetworks.ts'
 import { planObjects } from './planObjects.ts'
 import { toDockerService, planOrphanedService, planServices, specChanges } from './planServices.ts'
@@ -199,7 +200,7 @@ export async function makePlan(
       ),
     ]),
     ...findPortCycles(wanted),
-    ...findMeshProblems(ports, state),
+    ...findMeshProblems(listNonDatabasePorts(wanted), state),
     ...findPortsInUse({
       wanted,
       own: new Set(stackServices.map(({ name }) => name)),
@@ -213,6 +214,7 @@ export async function makePlan(
     ...findSharedNames(wanted, stack, live),
     ...passwords.findings,
     ...findHiddenDatabaseMounts(wanted),
+    ...findExposures(wanted, stack),
     ...findCronjobLabels(wanted, state),
     ...volumePlan.findings,
     ...(rollbackTarget === undefined

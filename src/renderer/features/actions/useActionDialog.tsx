@@ -7,6 +7,7 @@ import { openDialog } from '../../ui/openDialog.tsx'
 import { RebuildForm } from '../backups/rebuild/RebuildForm.tsx'
 import { ActivateDialog } from '../nodes/ActivateDialog.tsx'
 import { UpdateNodesDialog } from '../nodeUpdates/UpdateNodesDialog.tsx'
+import { InstallKeyDialog } from '../exposure/InstallKeyDialog.tsx'
 import { DrainDialog } from '../nodes/DrainDialog.tsx'
 import { RestrictPortsDialog } from '../nodes/network/RestrictPortsDialog.tsx'
 import { RebalanceDialog } from '../nodes/RebalanceDialog.tsx'
@@ -86,6 +87,7 @@ export function ActionDialog({ connectionId, actions, onTitle, onClose }: Action
   }
   if (first.kind === 'node.update') return <UpdateNodesDialog {...common} action={first} />
   if (first.kind === 'cluster.restrictPorts') return <RestrictPortsDialog {...common} action={first} />
+  if (first.kind === 'cluster.installSshKey') return <InstallKeyDialog {...common} action={first} />
   if (first.kind === 'node.drain') {
     return <DrainDialog {...common} actions={[first, ...rest.filter((each) => each.kind === first.kind)]} />
   }

@@ -24,6 +24,7 @@ it('shows every panel under its heading', async () => {
   expect(await screen.findByRole('region', { name: 'Raft and scheduling' })).toBeVisible()
   expect(screen.getAllByRole('heading', { level: 2 }).map((each) => each.textContent)).toEqual([
     'Join this swarm',
+    'Exposure',
     'Managers',
     'Certificates',
     'Backup',

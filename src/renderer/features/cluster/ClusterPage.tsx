@@ -21,6 +21,7 @@ import { formatPlural, shortId } from '../../ui/format.ts'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
+import { ExposurePanel } from '../exposure/ExposurePanel.tsx'
 import { AutolockPanel } from './AutolockPanel.tsx'
 import { BackupPanel } from './BackupPanel.tsx'
 import { CertificatesPanel } from './CertificatesPanel.tsx'
@@ -81,6 +82,7 @@ export function ClusterPage() {
       <div className={classes.columns}>
         <div className={classes.column}>
           {!failedToLoad && <JoinPanel {...panels} />}
+          <ExposurePanel />
           <ManagersPanel />
           {!failedToLoad && <CertificatesPanel {...panels} />}
         </div>

@@ -12,9 +12,11 @@ export interface FailureItemProps {
   readonly detail: string
   readonly remedies: readonly string[]
   readonly action?: FailureCause['action']
+  /** Additional buttons, shown below the action. */
+  readonly children?: ReactNode
 }
 
-export function FailureItem({ tone, title, detail, remedies, action = null }: FailureItemProps) {
+export function FailureItem({ tone, title, detail, remedies, action = null, children }: FailureItemProps) {
   return (
     <li className={classes.item}>
       <span className={classes.glyph}>
@@ -31,11 +33,14 @@ export function FailureItem({ tone, title, detail, remedies, action = null }: Fa
           </ul>
         )}
       </div>
-      {action !== null && (
-        <ActionButton action={action.action} size="xs">
-          {action.label}
-        </ActionButton>
-      )}
+      <div className={classes.buttons}>
+        {action !== null && (
+          <ActionButton action={action.action} size="xs">
+            {action.label}
+          </ActionButton>
+        )}
+        {children}
+      </div>
     </li>
   )
 }

@@ -7,9 +7,10 @@ import { useCluster } from '../../api/cluster.ts'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { openPortDialog } from '../forwards/OpenPortDialog.tsx'
 import { describePort } from './serviceHelpers.ts'
+import { isDatabasePort } from '../../../shared/databases/databasePorts.ts'
 
 export interface PortLinksProps {
-  readonly services: readonly Pick<Service, 'id' | 'name' | 'ports'>[]
+  readonly services: readonly Pick<Service, 'id' | 'name' | 'ports' | 'image' | 'labels'>[]
   /** Returns a prefix for each port, for lists that cover several services. */
   readonly nameOf?: (service: Pick<Service, 'name'>) => string
 }
@@ -25,7 +26,10 @@ export function PortLinks({ services, nameOf }: PortLinksProps) {
     const running = (tasksByService.get(service.id) ?? []).filter(({ phase }) => phase === 'running')
     const runningNodeIds = new Set(running.flatMap(({ nodeId }) => nodeId ?? []))
     // The demo's addresses are fictional, so they get no links.
-    const at = (port: PublishedPort) => (connection.demo ? null : portAddress(port, nodes, runningNodeIds))
+    const at = (port: PublishedPort) =>
+      connection.demo || isDatabasePort(service, port.target)
+        ? null
+        : portAddress(port, nodes, runningNodeIds)
     return service.ports.map((port) => ({ service, running, port, at: at(port) }))
   })
   return (
@@ -35,7 +39,7 @@ export function PortLinks({ services, nameOf }: PortLinksProps) {
           {index > 0 && ' · '}
           {nameOf !== undefined && `${nameOf(service)} `}
           {at === null ? (
-            describePort(port)
+            `${describePort(port)}${isDatabasePort(service, port.target) ? ' (exposes the database)' : ''}`
           ) : (
             <>
               <a href={at.url} target="_blank" rel="noreferrer" title={`Open ${at.url}`}>

@@ -52,6 +52,7 @@ export function adaptStack(
   shares: readonly ShareProfile[] = [],
   nodes: readonly string[] = [],
   managers: readonly string[] = [],
+  { keepsDatabasePorts = false } = {},
 ): AdaptResult {
   const files = new Map(source.files.map((file) => [file.path, file]))
   const yaml = yamlReader(files)
@@ -83,6 +84,7 @@ export function adaptStack(
       mounted: new Map(),
       nodes,
       managers,
+      keepsDatabasePorts,
       localVolumes: new Set(),
       isChanged: false,
     })

@@ -172,7 +172,9 @@ describe('networking', () => {
   })
 
   it('does not publish ports that were bound to loopback', () => {
-    expect(services.db.ports).toEqual(['5433:5433', '6000-6001:6000-6001'])
+    const keep = { way: 'everywhere' }
+    const published = adapt(corpus('networks'), { 'services.db.ports.1': keep, 'services.db.ports.3': keep })
+    expect(dataOf(published).services.db.ports).toEqual(['5433:5433', '6000-6001:6000-6001'])
     expect(services.api.ports).toEqual([
       { target: 81, published: 9000 },
       { target: 82, published: 8082, mode: 'host' },

@@ -79,6 +79,8 @@ export interface AdaptContext {
   readonly nodes: readonly string[]
   /** The subset of `nodes` that are managers. */
   readonly managers: readonly string[]
+  /** Set if the user does not see the adaptations, as with templates. The plan still warns about the ports. */
+  readonly keepsDatabasePorts: boolean
   /** Volumes that are node-local after adapting. */
   readonly localVolumes: Set<string>
   isChanged: boolean

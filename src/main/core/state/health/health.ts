@@ -12,6 +12,7 @@ import { memoize } from '../../../../shared/util/memoize.ts'
 import { meshCause, meshRemedy, findNodesWithoutMesh } from './routingMesh.ts'
 import { shareFindings } from './shareFindings.ts'
 import { describeExpiry, describePressure, type ResourcePressure } from './resourcePressure.ts'
+import { nonDatabasePorts } from '../../../../shared/databases/databasePorts.ts'
 
 /** Severity `ongoing` marks a condition that is intentional or in its grace period. Overall health ignores it. */
 interface Finding extends Omit<HealthReason, 'severity'> {
@@ -225,8 +226,8 @@ function checkVersions(nodes: readonly SwarmNode[]): Finding[] {
 /** Reported only if a service publishes a port through the routing mesh. */
 function checkRoutingMesh(state: ClusterState): Finding[] {
   const nodes = findNodesWithoutMesh(state)
-  const uses = [...state.services.values()].filter(({ ports }) =>
-    ports.some(({ mode }) => mode === 'ingress'),
+  const uses = [...state.services.values()].filter((service) =>
+    nonDatabasePorts(service).some(({ mode }) => mode === 'ingress'),
   )
   if (nodes.length === 0 || uses.length === 0) return []
   const named = uses.length > 3 ? `${uses.length} services` : uses.map(({ name }) => name).join(', ')

@@ -88,7 +88,7 @@ const descriptions: Record<
   throttled: (name, { amount }) => ({
     text: `${name} is slowed down by its CPU limit`,
     because: `a task is throttled ${amount}% of the time`,
-    remedy: 'Raise the CPU limit, or spread the work over more replicas.',
+    remedy: 'Raise the CPU limit, or find out what is using the CPU.',
   }),
   clockApart: (name, { amount }) => ({
     text: `the clock of ${name} is ${Math.abs(amount)} s ${amount > 0 ? 'ahead' : 'behind'}`,

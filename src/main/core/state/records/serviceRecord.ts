@@ -18,6 +18,8 @@ import {
 } from '../../docker/fieldSchemas.ts'
 import { getServiceData, mountsRecord } from './mountsRecord.ts'
 import { requirementsRecord } from './requirementsRecord.ts'
+import { readExposureFacts } from '../../../../shared/services/serviceExposure.ts'
+import { getPath, recordOf } from '../../../../shared/util/json.ts'
 
 const portRecord = z.object({
   Protocol: oneOf(['tcp', 'udp', 'sctp'], 'tcp'),
@@ -157,6 +159,7 @@ export function normalizeService(raw: unknown): Service {
     cpuLimit: template?.Resources?.Limits?.NanoCPUs ?? 0,
     data: getServiceData(template?.ContainerSpec?.Mounts ?? []),
     ...databaseIn(record, raw),
+    ...readExposureFacts(recordOf(getPath(raw, 'Spec'))),
     withoutData: [],
     healthCheckMs: healthCheckMs(template?.ContainerSpec?.Healthcheck),
     spreadOver: (template?.Placement?.Preferences ?? []).flatMap(

@@ -62,15 +62,9 @@ export async function fillTemplate(
     signal,
   )
   const managers = nodes.filter(({ role }) => role === 'manager').map(({ hostname }) => hostname)
-  const adapted = adaptStack(
-    rendered.source,
-    stack,
-    {},
-    rendered.source.env,
-    [],
-    [answers.node],
-    managers,
-  ).source
+  const adapted = adaptStack(rendered.source, stack, {}, rendered.source.env, [], [answers.node], managers, {
+    keepsDatabasePorts: true,
+  }).source
   const source = withSites(adapted, stack, rendered.sites, proxy)
   const storedFields = entry.fields.filter(({ of }) => of !== 'password').map(({ name }) => name)
   // Do not record the template for a Git-based stack, because that stack is updated from its repository.

@@ -5,6 +5,7 @@ import { portAddress } from '../../../../shared/network/portAddress.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import type { StoredRevision } from '../revisionTable.ts'
 import type { Origin, Template } from './template.ts'
+import { isDatabasePort } from '../../../../shared/databases/databasePorts.ts'
 
 /**
  * Returns the template settings of the last successful deploy, because a failed update may not be in effect.
@@ -35,7 +36,7 @@ export function describeFirstVisit(
     (name === `${stack}_${template.site?.service}` && target === template.site?.port)
   const portUrls = services.flatMap((service) =>
     service.ports
-      .filter(({ target }) => isPage(service, target))
+      .filter(({ target }) => isPage(service, target) && !isDatabasePort(service, target))
       .flatMap((port) => {
         const runsOn = port.mode === 'host' ? findRunningNodes(service, state) : null
         return portAddress(port, state.nodes.values(), runsOn)?.url ?? []

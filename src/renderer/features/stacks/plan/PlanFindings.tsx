@@ -10,6 +10,7 @@ import typography from '../../../ui/typography.module.css'
 import { ActionButton } from '../../actions/ActionButton.tsx'
 import { openCreate } from '../../secrets/openDialogs.tsx'
 import { RenameInFileButton, type EditableFiles } from './RenameInFileButton.tsx'
+import { UnpublishButton } from './UnpublishButton.tsx'
 import classes from './Plan.module.css'
 
 export interface PlanFindingsProps {
@@ -48,6 +49,9 @@ export function PlanFindings({ findings, onShow, files }: PlanFindingsProps) {
                 <p className={typography.faint}>
                   {finding.place.file}, line {finding.place.line}
                 </p>
+              )}
+              {finding.unpublish !== undefined && files !== undefined && (
+                <UnpublishButton key={finding.item} files={files} ports={finding.unpublish} />
               )}
               {finding.newName !== undefined && files !== undefined && (
                 <RenameInFileButton files={files} newName={finding.newName} />

@@ -155,7 +155,7 @@ function adaptDockerSocket(context: RuleContext): void {
     effect: 'changed',
     title: 'The service is placed on managers because it uses the Docker socket',
     reason:
-      'The service mounts docker.sock, and only managers can provide information about services and nodes.',
+      'The service mounts docker.sock, and only managers can provide information about services and nodes. The socket gives root access to the swarm, so avoid exposing this service.',
     hint: 'If this is an agent that should run on every node, set deploy.mode to global. The constraint is then omitted.',
     at: item,
   })

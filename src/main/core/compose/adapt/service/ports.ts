@@ -1,10 +1,13 @@
 // Adapts published ports. Swarm publishes a port on every node and cannot bind it to a specific address.
 import { isMap, isScalar } from 'yaml'
-import { expandVariables, type RuleContext } from '../ruleContext.ts'
+import { DATABASE_PORT_RISK, isDatabasePort } from '../../../../../shared/databases/databasePorts.ts'
+import { definitionsOf, expandVariables, type RuleContext } from '../ruleContext.ts'
 import { dropKey, hasKey, pairOf, setKey, textIn, textOf, valueOf, plainScalar } from '../yamlNodes.ts'
+import { lowerFirst } from '../../../../../shared/text/strings.ts'
 
 const everywhere = { id: 'everywhere', label: 'Publish on all addresses of every node' }
 const internalOnly = { id: 'inside', label: 'Do not publish (only other services can connect)' }
+const databaseReason = `If the port is published, ${lowerFirst(DATABASE_PORT_RISK)}`
 
 /** Matches a separating colon, but not those in `${PORT:-80}` or `[::1]`. */
 const colon = /:(?![^{]*\})(?![^[]*\])/
@@ -27,7 +30,7 @@ export function adaptPort(context: RuleContext, item: unknown, index: number): r
       )
       if (way === 'inside') return []
       dropKey(item, 'host_ip')
-    }
+    } else if (proposePrivatePort(context, item, index, textIn(item, 'target') ?? '')) return []
     for (const key of ['name', 'app_protocol']) {
       if (!hasKey(item, key)) continue
       context.propose({
@@ -69,7 +72,8 @@ export function adaptPort(context: RuleContext, item: unknown, index: number): r
     return [item]
   }
   const segments = splitPort(context, textOf(item) ?? '')
-  if (segments.length !== 3) return [item]
+  if (segments.length !== 3)
+    return proposePrivatePort(context, item, index, segments.at(-1) ?? '') ? [] : [item]
   const [address = '', published = '', target = ''] = segments
   const { on, way } = proposePortBinding(context, item, index, address, target, true)
   if (!on) return [item]
@@ -84,6 +88,32 @@ function splitPort(context: RuleContext, text: string): readonly string[] {
   return raw.length < 3 && expanded.length === 3 ? expanded : raw
 }
 
+function isDatabaseTarget(context: RuleContext, target: string): boolean {
+  if (context.stack.keepsDatabasePorts) return false
+  const image =
+    definitionsOf(context)
+      .flatMap(({ node }) => textIn(node, 'image') ?? [])
+      .at(-1) ?? ''
+  const port = parseInt(expandVariables(context, target).split(colon).at(-1) ?? '', 10)
+  return isDatabasePort({ image: expandVariables(context, image), labels: {} }, port)
+}
+
+/** Offers not to publish a database port. Returns true if the port is removed. */
+function proposePrivatePort(context: RuleContext, item: unknown, index: number, target: string): boolean {
+  if (!isDatabaseTarget(context, target)) return false
+  return context.propose({
+    key: 'ports',
+    idSuffix: `ports.${index}`,
+    effect: 'asked',
+    title: ({ on }) => `Database port ${target} ${on ? 'is no longer' : 'stays'} published`,
+    reason: databaseReason,
+    hint: 'Services on the same network do not need a published port.',
+    ways: [internalOnly, { ...everywhere, label: 'Keep the port published' }],
+    noOpOption: everywhere.id,
+    at: item,
+  }).on
+}
+
 function proposePortBinding(
   context: RuleContext,
   item: unknown,
@@ -94,7 +124,8 @@ function proposePortBinding(
 ) {
   const address = expandVariables(context, raw)
   const isLoopback = /^(127\.|\[?::1\]?$|localhost)/.test(address)
-  const isAll = ['', '0.0.0.0', '::', '[::]'].includes(address)
+  const isDatabase = isDatabaseTarget(context, target)
+  const isAll = !isDatabase && ['', '0.0.0.0', '::', '[::]'].includes(address)
   return context.propose({
     key: 'ports',
     idSuffix: `ports.${index}`,
@@ -107,12 +138,13 @@ function proposePortBinding(
       ? 'Swarm always publishes ports on all addresses.'
       : isLoopback
         ? `On ${address}, the port was reachable only from the host itself. Swarm would expose it to anyone who can reach a node.`
-        : 'Swarm cannot publish a port on a specific address.',
-    hint: isLoopback
-      ? 'Services on the same network do not need a published port. For external access, use a reverse proxy.'
-      : '',
+        : `Swarm cannot publish a port on a specific address.${isDatabase ? ` ${databaseReason}` : ''}`,
+    hint:
+      isLoopback && !isDatabase
+        ? 'Services on the same network do not need a published port. For external access, use a reverse proxy.'
+        : '',
     switchable,
-    ways: isAll ? [] : isLoopback ? [internalOnly, everywhere] : [everywhere, internalOnly],
+    ways: isAll ? [] : isLoopback || isDatabase ? [internalOnly, everywhere] : [everywhere, internalOnly],
     at: item,
   })
 }

@@ -1,0 +1,62 @@
+import { execFileSync } from 'node:child_process'
+import { join } from 'node:path'
+import { expect, test } from '../../fixtures/cluster.ts'
+import { trustHosts } from '../../fixtures/connect.ts'
+import { Cluster } from '../../pages/cluster.ts'
+import { StackScreen } from '../../pages/stackScreen.ts'
+
+test('a finding is dismissed on the overview, then restored and fixed on the Cluster page', async ({
+  demo,
+}) => {
+  const panel = demo.page.getByRole('region', { name: 'Exposure' })
+  await panel.getByRole('button', { name: /^Dismiss: Swarm ports/ }).click()
+  await expect(panel).toBeHidden()
+
+  await demo.goTo('cluster')
+  await expect(panel).toContainText('Not fully checked')
+  await panel.getByRole('button', { name: 'Show 1 dismissed' }).click()
+  await panel.getByRole('button', { name: /^Restore: Swarm ports/ }).click()
+  await panel
+    .getByRole('list', { name: 'Findings', exact: true })
+    .getByRole('button', { name: 'Restrict ports…' })
+    .click()
+  await expect(demo.dialog).toContainText('4789')
+  await demo.dialog.getByRole('button', { name: /^Restrict/ }).click()
+  await expect(panel.getByRole('button', { name: 'Remove port restriction…' })).toBeVisible({
+    timeout: 60_000,
+  })
+  await expect(panel).not.toContainText('open to everyone')
+})
+
+test('a plan offers not to publish a database port', async ({ demo }) => {
+  const stack = new StackScreen(demo)
+  await demo.goTo('stacks/+new')
+  await demo.button('Start with an empty file').click()
+  await stack.name.fill('blog')
+  await stack.write('services: { db: { image: "postgres:15", ports: ["5432:5432"] } }')
+  await stack.plan()
+  const warning = demo.page.getByText('blog_db publishes database port 5432.')
+  await expect(warning).toBeVisible()
+  await demo.button('Do not publish: db').click()
+  await expect(warning).toBeHidden()
+  await expect(demo.button('Deploy blog')).toBeEnabled()
+  await expect(demo.page.getByText('5432')).toHaveCount(0)
+})
+
+test('checks real nodes and installs an SSH key', { tag: '@lab' }, async ({ swarmdeck, lab }) => {
+  test.setTimeout(180_000)
+  trustHosts(swarmdeck, lab, 'node1', 'node2')
+  execFileSync('ssh-keygen', ['-qt', 'ed25519', '-N', '', '-f', join(swarmdeck.home, '.ssh/work')])
+  const id = await swarmdeck.save({ name: 'lab', endpoint: lab.ssh() })
+  const screen = await new Cluster(swarmdeck, id).open('overview')
+  const panel = screen.page.getByRole('region', { name: 'Exposure' })
+  await expect(panel).toContainText('open to everyone on node1 and node2', { timeout: 60_000 })
+
+  await screen.goTo('cluster')
+  await expect(panel).toContainText('Not fully checked: node3')
+  await panel.getByRole('button', { name: 'Install SSH key…' }).click()
+  await expect(screen.dialog).toContainText('The public key of ~/.ssh/work')
+  await screen.dialog.getByRole('button', { name: 'Install key' }).click()
+  await screen.operations.expectDone('Installing the SSH key')
+  expect(await lab.exec('node2', 'cat', '/root/.ssh/authorized_keys')).toContain('added-by-swarmdeck')
+})

@@ -1,0 +1,154 @@
+// Builds the exposure review of a cluster and stores its dismissed findings.
+import { z } from 'zod'
+import type { HandlerContext, Handlers } from '../../../shared/contract/index.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { exposureFinding, type ExposureReview } from '../../../shared/model/exposure.ts'
+import type { Operation } from '../../../shared/model/operation.ts'
+import { byName } from '../../../shared/text/naturalSort.ts'
+import { firstOf } from '../../../shared/util/streams.ts'
+import type { Core } from '../../core/core.ts'
+import { storedDocument } from '../../core/store/database.ts'
+import { findNodeExposures, findUnencryptedOverlays, toNodeRef, type Finding } from './findings.ts'
+import { NodeChecks } from './nodeChecks.ts'
+import { findInServices } from './serviceFindings.ts'
+
+export interface ExposureDeps {
+  readonly operations: () => readonly Operation[]
+}
+
+const DEFAULT_DATA_PATH_PORT = 4789
+/** Larger swarms are checked only on request. */
+const MAX_AUTOMATIC_NODES = 50
+const FIREWALL_ACTIONS = new Set<Operation['action']['kind']>([
+  'cluster.restrictPorts',
+  'cluster.unrestrictPorts',
+  'node.openPort',
+  'swarm.addMachines',
+])
+/** The dismissed subjects, by finding ID. */
+const dismissals = z.record(z.string(), z.array(z.string()))
+
+const kinds = exposureFinding.shape.kind.options
+const bySeverity = (a: Finding, b: Finding): number =>
+  Number(b.serious) - Number(a.serious) ||
+  kinds.indexOf(a.kind) - kinds.indexOf(b.kind) ||
+  byName(a.title, b.title)
+
+export function exposureHandlers(
+  { clusters, nodeLinks, store, work }: Core,
+  { operations }: ExposureDeps,
+): Handlers['exposure'] {
+  const cache = new WeakMap<object, { readonly key: string; readonly checks: NodeChecks }>()
+  const dismissalsOf = (id: string) => storedDocument(store.database, `dismissed findings ${id}`, dismissals)
+
+  async function openCluster(id: string, signal: AbortSignal) {
+    const engine = await clusters.engine(id, signal)
+    const { feed } = clusters.get(id)
+    const state = await feed.synced(signal)
+    const nodes = [...state.nodes.values()].sort((a, b) => byName(a.hostname, b.hostname))
+    // A new node or a finished firewall action changes the rules on every node, so all results are discarded.
+    const changes = operations().filter(
+      (each) =>
+        each.connectionId === id && each.state !== 'running' && FIREWALL_ACTIONS.has(each.action.kind),
+    )
+    const key = [...nodes, ...changes].map((each) => each.id).join()
+    let entry = cache.get(feed)
+    if (entry?.key !== key) {
+      const checks = new NodeChecks(
+        (nodeId, deadline) => nodeLinks.hostUnlessRefused(id, nodeId, deadline),
+        state.info?.dataPathPort || DEFAULT_DATA_PATH_PORT,
+        work.signal,
+      )
+      entry = { key, checks }
+      cache.set(feed, entry)
+    }
+    return { engine, state, nodes, checks: entry.checks }
+  }
+
+  /** Opening a page must not log in to servers, so only nodes with a working connection are checked. */
+  async function startDueChecks(id: string, signal: AbortSignal): Promise<void> {
+    const { nodes, checks } = await openCluster(id, signal)
+    if (nodes.length > MAX_AUTOMATIC_NODES || !nodes.some((node) => checks.isDue(node.id))) return
+    for (const link of await firstOf(nodeLinks.watch(id, signal)))
+      if ((link.state.state === 'ready' || clusters.connection(id).demo) && checks.isDue(link.nodeId))
+        void checks.check(link.nodeId)
+  }
+
+  async function collect(id: string, signal: AbortSignal) {
+    const { engine, state, nodes, checks } = await openCluster(id, signal)
+    const inServices = await findInServices(state.services.values(), engine, signal)
+    const results = [...checks.results.values()]
+    return {
+      findings: [
+        ...inServices,
+        ...findNodeExposures(nodes, checks.results),
+        ...findUnencryptedOverlays(state),
+      ].sort(bySeverity),
+      unchecked: nodes.flatMap((node) => {
+        const pending = checks.running.has(node.id)
+          ? 'The check is running.'
+          : 'Select “Check nodes” to connect and run the check.'
+        const reason = checks.results.get(node.id)?.problem ?? (checks.isDue(node.id) ? pending : null)
+        return reason === null ? [] : { ...toNodeRef(node), reason }
+      }),
+      checking: checks.running.size > 0,
+      checkedAt:
+        results.length === 0 ? null : new Date(Math.min(...results.map(({ at }) => at))).toISOString(),
+      hasPortRules: results.some(({ ports }) => ports !== null && ports.allowed !== null),
+    }
+  }
+
+  async function review(id: string, signal: AbortSignal): Promise<ExposureReview> {
+    const collected = await collect(id, signal)
+    const saved = dismissalsOf(id).read()
+    const withDismissal = ({ subjects, ...finding }: Finding) => {
+      const dismissed = new Set(saved?.[finding.id])
+      return { ...finding, dismissed: subjects.every((subject) => dismissed.has(subject)) }
+    }
+    return { ...collected, findings: collected.findings.map(withDismissal) }
+  }
+
+  async function changeDismissal(
+    verb: 'dismiss' | 'restore',
+    { connectionId, finding: id }: { readonly connectionId: string; readonly finding: string },
+    { signal, caller }: HandlerContext,
+  ): Promise<ExposureReview> {
+    const finding = (await collect(connectionId, signal)).findings.find((each) => each.id === id)
+    if (finding === undefined)
+      throw new AppError('engine.notFound', `The exposure review has no finding ${id}.`, {
+        hint: 'The problem may have been fixed. Load the review again.',
+      })
+    const document = dismissalsOf(connectionId)
+    const { [id]: earlier = [], ...others } = document.read() ?? {}
+    document.write(
+      verb === 'restore' ? others : { ...others, [id]: [...new Set([...earlier, ...finding.subjects])] },
+    )
+    store.audit.add({
+      connectionId,
+      connectionName: clusters.connection(connectionId).name,
+      target: finding.service?.name ?? 'cluster',
+      who: caller.user,
+      via: caller.via,
+      what: `exposure.${verb}`,
+      text: `${verb} the finding “${finding.title}”`,
+      command: null,
+      outcome: 'done',
+      detail: '',
+    })
+    return review(connectionId, signal)
+  }
+
+  return {
+    review: async ({ connectionId }, { signal }) => {
+      await startDueChecks(connectionId, signal)
+      return review(connectionId, signal)
+    },
+    check: async ({ connectionId }, { signal }) => {
+      const { nodes, checks } = await openCluster(connectionId, signal)
+      await Promise.all(nodes.map(({ id }) => checks.check(id)))
+      return review(connectionId, signal)
+    },
+    dismiss: (input, context) => changeDismissal('dismiss', input, context),
+    restore: (input, context) => changeDismissal('restore', input, context),
+  }
+}

@@ -1,0 +1,151 @@
+// Adds the user's public key to nodes. It only appends to authorized_keys, so it cannot lock anyone out.
+import type { ActionOf } from '../../../shared/actions/index.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import { errorMessage } from '../../../shared/util/errorMessage.ts'
+import { consequence, formatList, pluralize } from '../../core/actions/consequence.ts'
+import { defineAction, type ActionContext } from '../../core/actions/defineAction.ts'
+import { runSteps, type Step } from '../../core/actions/steps.ts'
+import type { Host } from '../../core/hosts/host.ts'
+import { expandPath } from '../../core/platform/paths.ts'
+import { parseHostKey } from '../../core/ssh/hostKeys.ts'
+import { openPrivateKey, readPublicKey } from '../../core/ssh/privateKey.ts'
+import { getNode } from '../../core/state/read/nodes.ts'
+
+type InstallAction = ActionOf<'cluster.installSshKey'>
+
+const NODE_TIMEOUT_MS = 90_000
+
+/** Skips a key that is already listed, because a second entry would bypass the restrictions of the first. */
+const APPEND_KEY_SCRIPT = String.raw`
+set -e
+read -r type key
+cd
+umask 077
+mkdir -p .ssh
+file=.ssh/authorized_keys
+if grep -sv '^[[:space:]]*#' "$file" | grep -qF "$key"; then exit 0; fi
+if [ -s "$file" ] && [ -n "$(tail -c 1 "$file")" ]; then echo >>"$file"; fi
+printf '%s %s added-by-swarmdeck\n' "$type" "$key" >>"$file"
+if command -v restorecon >/dev/null; then restorecon -F .ssh "$file" || true; fi
+`
+
+/** Prefers the private key, because the `.pub` file next to it may belong to an older key. */
+async function readKeyLine({ keyFile, passphrase }: InstallAction, homeDir: string): Promise<string> {
+  const path = expandPath(keyFile, homeDir)
+  const blob = await openPrivateKey(path, passphrase ?? null, 0).then(
+    (key) => key.getPublicSSH(),
+    async (error: unknown) => {
+      // An SSH agent may hold the private key.
+      const publicKey = passphrase === undefined ? await readPublicKey(path) : null
+      if (publicKey === null) throw error
+      return publicKey
+    },
+  )
+  const { type, base64 } = parseHostKey(blob)
+  return `${type} ${base64}\n`
+}
+
+/** Returns false if the key already works. */
+async function installKey(
+  host: Host,
+  action: InstallAction,
+  keyLine: string,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const logIn = async (): Promise<void> => {
+    if (host.testLogin === undefined)
+      throw new AppError('host.noShell', `Swarmdeck does not connect to ${host.address} over SSH.`)
+    await host.testLogin({ kind: 'key', path: action.keyFile, passphrase: action.passphrase }, signal)
+  }
+  const shell = await host.shell(signal)
+  try {
+    await logIn()
+    return false
+  } catch (error) {
+    // After any other error, such as a missing passphrase, the installed key could not be verified.
+    if (!(error instanceof AppError) || error.code !== 'ssh.authFailed') throw error
+  }
+  await shell.runOrThrow(APPEND_KEY_SCRIPT, { signal, input: keyLine })
+  await logIn().catch((cause: unknown) => {
+    signal.throwIfAborted()
+    throw new AppError(
+      'host.commandFailed',
+      `The key is in ~/.ssh/authorized_keys of ${host.address}, but the login with it failed. ${errorMessage(cause)}`,
+      {
+        hint: 'Keep password login enabled. Check PubkeyAuthentication and AuthorizedKeysFile in sshd_config, and run: chmod go-w ~ ~/.ssh ~/.ssh/authorized_keys',
+        cause,
+      },
+    )
+  })
+  return true
+}
+
+async function findNodes(
+  { nodes }: InstallAction,
+  { engine, tools, signal }: ActionContext,
+): Promise<SwarmNode[]> {
+  const state = await tools.clusterState(signal)
+  const found = new Map<string, SwarmNode>()
+  for (const reference of nodes) {
+    const node = state.nodes.get(reference) ?? (await getNode(engine, reference, signal))
+    found.set(node.id, node)
+  }
+  return [...found.values()]
+}
+
+export const createSshKeyActions = (homeDir: string) => ({
+  'cluster.installSshKey': defineAction<'cluster.installSshKey'>({
+    // The preview does not read the key, because users without the admin role can request previews.
+    preview: async (action, context) => ({
+      title: `Install your SSH key on ${formatList((await findNodes(action, context)).map(({ hostname }) => hostname))}?`,
+      intro: '',
+      consequences: [
+        consequence(
+          'busy',
+          `The public key of ${action.keyFile} is added to ~/.ssh/authorized_keys.`,
+          'It is added for the user that Swarmdeck logs in as. Swarmdeck then verifies the key by logging in with it.',
+        ),
+        consequence(
+          'ok',
+          'Passwords and existing keys keep working.',
+          'Swarmdeck’s connections do not change. Switch them to the key before you turn off passwords.',
+        ),
+      ],
+      confirm: 'Install key',
+      destructive: false,
+      typedName: null,
+      note: 'To undo this, remove the line that ends in added-by-swarmdeck.',
+    }),
+    run: async (action, context) => {
+      const nodes = await findNodes(action, context)
+      const keyLine = await readKeyLine(action, homeDir)
+      let verified = 0
+      const steps = nodes.map(({ id, hostname }): Step => ({
+        title: `Install the key on ${hostname}`,
+        needs: [],
+        async *run(_tools, signal) {
+          yield { detail: `Logging in to ${hostname}` }
+          const deadline = AbortSignal.any([signal, AbortSignal.timeout(NODE_TIMEOUT_MS)])
+          const host = await context.tools.nodeHost(id, deadline)
+          const wasAdded = await installKey(host, action, keyLine, deadline)
+          verified += 1
+          return { state: wasAdded ? 'done' : 'skipped', detail: `Logged in to ${host.address} with the key` }
+        },
+      }))
+      const summarize = () =>
+        `The key works on ${verified} of ${pluralize(nodes.length, 'node')}; password login is unchanged`
+      return {
+        target: { kind: 'cluster', id: null, name: context.tools.connection.name },
+        follow: {
+          kind: 'steps',
+          run: (tools, signal) =>
+            runSteps(steps, { done: summarize, describeState: summarize }, tools, signal),
+        },
+        warnings: [],
+        undo: null,
+        action: { ...action, passphrase: undefined },
+      }
+    },
+  }),
+})

@@ -1,0 +1,58 @@
+// The findings of running services, with the action that stops publishing a database port.
+import { isDatabasePort } from '../../../shared/databases/databasePorts.ts'
+import type { Service } from '../../../shared/model/service.ts'
+import { findServiceExposures } from '../../../shared/services/serviceExposure.ts'
+import { readPorts } from '../../../shared/services/serviceSettings.ts'
+import { getPath, recordOf } from '../../../shared/util/json.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { requestJson } from '../../core/docker/readRequests.ts'
+import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
+import type { Finding } from './findings.ts'
+
+const MAX_CONCURRENT_REQUESTS = 4
+/** Services are immutable, so each spec is read once per change. */
+const actionCache = new WeakMap<Service, Finding['action']>()
+
+export async function findInServices(
+  services: Iterable<Service>,
+  engine: Engine,
+  signal: AbortSignal,
+): Promise<Finding[]> {
+  const found = [...services].flatMap((service) =>
+    findServiceExposures(service).map((exposure) => ({ service, exposure })),
+  )
+  await forEachConcurrent(found, MAX_CONCURRENT_REQUESTS, async ({ service, exposure }) => {
+    if (exposure.kind !== 'databasePort' || actionCache.has(service)) return
+    // If the spec cannot be read, the finding is still reported, without its action.
+    const action = await createUnpublishAction(service, engine, signal).catch(() => null)
+    if (action !== null) actionCache.set(service, action)
+  })
+  return found.map(({ service, exposure }) =>
+    Object.assign(exposure, {
+      id: `${exposure.kind}:${service.id}`,
+      action: exposure.kind === 'databasePort' ? (actionCache.get(service) ?? null) : null,
+      service: { id: service.id, name: service.name },
+      nodes: [],
+    }),
+  )
+}
+
+/** Reads the spec, because `service.ports` includes the port numbers that Docker assigned. */
+async function createUnpublishAction(
+  service: Service,
+  engine: Engine,
+  signal: AbortSignal,
+): Promise<Finding['action']> {
+  const raw = await requestJson(engine, { path: `/services/${service.id}`, about: service.name }, signal)
+  const from = readPorts(recordOf(getPath(raw, 'Spec')))
+  const to = from.filter(({ target }) => !isDatabasePort(service, target))
+  return {
+    label: 'Do not publish…',
+    action: {
+      kind: 'service.edit',
+      service: service.name,
+      changes: [{ field: 'ports', from, to }],
+      withRegistryAuth: false,
+    },
+  }
+}

@@ -1,0 +1,68 @@
+// Adds the serious exposure findings to a plan, and removes published ports from a stack's files.
+import { isMap, isNode } from 'yaml'
+import { isDatabasePort, nonDatabasePorts } from '../../../shared/databases/databasePorts.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { PlanFinding, ServicePorts, StackSource } from '../../../shared/model/stack.ts'
+import { findServiceExposures, toExposedService } from '../../../shared/services/serviceExposure.ts'
+import { YamlFile } from '../../core/compose/adapt/yamlFile.ts'
+import { dropKey, hasKey, mapIn, seqIn, textIn, textOf } from '../../core/compose/adapt/yamlNodes.ts'
+import { stripStackPrefix } from '../../core/compose/export/names.ts'
+import { publishedPorts, type PublishedPort } from '../services/index.ts'
+import type { DesiredService } from './pendingPlans.ts'
+
+export function findExposures(services: readonly DesiredService[], stack: string): PlanFinding[] {
+  return services.flatMap(({ name, spec }) => {
+    const service = toExposedService(name, spec)
+    const targets = service.ports.flatMap(({ target }) => (isDatabasePort(service, target) ? target : []))
+    return findServiceExposures(service)
+      .filter(({ serious }) => serious)
+      .map(({ kind, title, reason, fix }): PlanFinding => ({
+        severity: 'warning',
+        code: `plan.${kind}`,
+        message: `${title}.`,
+        hint: `${reason} ${fix}`,
+        item: name,
+        place: null,
+        unpublish:
+          kind === 'databasePort' ? { service: stripStackPrefix(stack, name) ?? name, targets } : undefined,
+      }))
+  })
+}
+
+export function listNonDatabasePorts(services: readonly DesiredService[]): PublishedPort[] {
+  return services.flatMap(({ name, spec }) => {
+    const numbers = nonDatabasePorts(toExposedService(name, spec)).map(({ published }) => published)
+    return publishedPorts(name, spec).filter(({ port }) => numbers.includes(parseInt(port, 10)))
+  })
+}
+
+/** Errors: `input.invalid` if no file lists the ports in a form that can be edited safely. */
+export function unpublishPorts(source: StackSource, ports: ServicePorts): StackSource {
+  const files = source.files.map((file) => {
+    const text = source.compose.includes(file.path) && removePorts(new YamlFile(file.path, file.text), ports)
+    return text ? { ...file, text } : file
+  })
+  if (files.every((file, index) => file === source.files[index]))
+    throw new AppError('input.invalid', `The ports of ${ports.service} cannot be removed automatically.`, {
+      hint: 'They may come from a variable, a range, a YAML anchor or another file. Remove them in the editor.',
+    })
+  return { ...source, files }
+}
+
+function removePorts(file: YamlFile, { service, targets }: ServicePorts): string | null {
+  const definition = mapIn(file.root, 'services', service)
+  const ports = seqIn(definition, 'ports')
+  // Other services may share an anchored value.
+  if (definition === null || ports === null || definition.anchor || ports.anchor) return null
+  const kept = ports.items.filter((item) => {
+    const target = isMap(item)
+      ? textIn(item, 'target')
+      : /(?:^|:)(\d+)(?:\/\w+)?$/.exec(textOf(item) ?? '')?.[1]
+    return !targets.includes(Number(target)) || (isNode(item) && item.anchor !== undefined)
+  })
+  if (kept.length === ports.items.length) return null
+  ports.items = kept
+  // An empty list must stay if it overrides inherited ports.
+  if (kept.length === 0 && !hasKey(definition, '<<') && ports.tag === undefined) dropKey(definition, 'ports')
+  return file.text()
+}

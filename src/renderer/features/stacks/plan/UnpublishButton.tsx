@@ -1,0 +1,30 @@
+// Removes a service's database ports from the stack's files. The plan is then created again.
+import { Button } from '@mantine/core'
+import { useMutation } from '@tanstack/react-query'
+import type { ServicePorts } from '../../../../shared/model/stack.ts'
+import { useClient } from '../../../api/ApiProvider.tsx'
+import { errorData } from '../../../api/followStream.ts'
+import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
+import type { EditableFiles } from './RenameInFileButton.tsx'
+
+interface UnpublishButtonProps {
+  readonly files: EditableFiles
+  readonly ports: ServicePorts
+}
+
+export function UnpublishButton({ files: { source, onChange }, ports }: UnpublishButtonProps) {
+  const client = useClient()
+  const edit = useMutation({ mutationFn: () => client.stacks.unpublishPorts({ source, ports }), gcTime: 0 })
+  if (edit.error !== null) return <ErrorNotice error={errorData(edit.error)} />
+  return (
+    <Button
+      variant="default"
+      size="xs"
+      aria-label={`Do not publish: ${ports.service}`}
+      loading={edit.isPending}
+      onClick={() => edit.mutate(undefined, { onSuccess: (edited) => onChange(edited) })}
+    >
+      Do not publish
+    </Button>
+  )
+}

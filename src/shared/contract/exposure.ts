@@ -1,0 +1,15 @@
+import { z } from 'zod'
+import { exposureReview } from '../model/exposure.ts'
+import { onConnection } from './cluster.ts'
+import { command, query } from './define.ts'
+
+const onFinding = onConnection.extend({ finding: z.string().min(1).max(200) })
+
+export const exposureContract = {
+  /** Does not wait for the nodes. Connected nodes without a recent result are checked in the background. */
+  review: query(onConnection, exposureReview),
+  /** Connects to every node, checks it again and waits for the results. */
+  check: command(onConnection, exposureReview),
+  dismiss: command(onFinding, exposureReview),
+  restore: command(onFinding, exposureReview),
+}

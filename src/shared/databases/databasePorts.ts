@@ -1,0 +1,30 @@
+// Recognizes databases and caches, whose ports should stay private and whose replicas do not share data.
+import type { Service } from '../model/service.ts'
+import { databaseKindOf } from './databaseStorage.ts'
+
+type ImageAndLabels = Pick<Service, 'image' | 'labels'>
+
+/** Data stores that `databaseKindOf` omits, because backups have no special support for them. */
+const OTHER_IMAGES =
+  /(?:^|\/)(?:memcached|keydb|dragonfly|elasticsearch|opensearch|cassandra|clickhouse-server|couchdb|etcd|mssql\/server)(?:[:@][^/]*)?$/
+/** SQL Server, MySQL, PostgreSQL, Redis, Memcached and MongoDB. */
+const STANDARD_PORTS = new Set([1433, 3306, 5432, 6379, 11_211, 27_017])
+
+export const isDatabase = ({ image, labels }: ImageAndLabels): boolean =>
+  databaseKindOf(image, labels) !== null || OTHER_IMAGES.test(image)
+
+/** A standard port counts for any image, because custom builds and connection poolers use these ports too. */
+export const isDatabasePort = (service: ImageAndLabels, target: number): boolean =>
+  STANDARD_PORTS.has(target) || isDatabase(service)
+
+export const publishesDatabasePort = (service: ImageAndLabels & Pick<Service, 'ports'>): boolean =>
+  service.ports.some(({ target }) => isDatabasePort(service, target))
+
+/** The ports that advice may help to make reachable. */
+export const nonDatabasePorts = (service: ImageAndLabels & Pick<Service, 'ports'>): Service['ports'] =>
+  service.ports.filter(({ target }) => !isDatabasePort(service, target))
+
+export const DATABASE_PORT_RISK =
+  'Anyone who can reach a node can connect to the database. Ports that Docker publishes bypass ufw.'
+export const DATABASE_PORT_FIX =
+  'Do not publish the port. Services on the same network can still connect by name.'

@@ -1,0 +1,43 @@
+// The exposure review: services and ports that outsiders may reach. It is separate from the cluster's health.
+import { z } from 'zod'
+import { action } from '../actions/index.ts'
+
+const named = z.object({ id: z.string(), name: z.string() })
+
+export const exposureFinding = z.object({
+  /** The kind, followed by `:` and the service ID if the finding is about a service. */
+  id: z.string(),
+  kind: z.enum([
+    'dockerTcp',
+    'databasePort',
+    'swarmPorts',
+    'dockerSocket',
+    'unencryptedOverlay',
+    'outdatedRules',
+    'sshPasswords',
+    'plainPassword',
+  ]),
+  serious: z.boolean(),
+  title: z.string(),
+  reason: z.string(),
+  fix: z.string(),
+  action: z.object({ label: z.string(), action }).nullable(),
+  service: named.nullable(),
+  nodes: z.array(named),
+  dismissed: z.boolean(),
+})
+export type ExposureFinding = z.infer<typeof exposureFinding>
+
+export const exposureReview = z.object({
+  /** Serious findings come first. */
+  findings: z.array(exposureFinding),
+  /** Nodes for which at least one check has no result. They may have further findings. */
+  unchecked: z.array(named.extend({ reason: z.string() })),
+  /** Whether node checks are running. */
+  checking: z.boolean(),
+  /** The time of the oldest node check. */
+  checkedAt: z.iso.datetime().nullable(),
+  /** Whether any node has the rules of `cluster.restrictPorts`. */
+  hasPortRules: z.boolean(),
+})
+export type ExposureReview = z.infer<typeof exposureReview>

@@ -1,0 +1,110 @@
+// Finds the exposure of one service. The exposure review, stack plans and previews share these checks.
+import { isTraefik } from '../apps/proxyService.ts'
+import { DATABASE_PORT_FIX, DATABASE_PORT_RISK, isDatabasePort } from '../databases/databasePorts.ts'
+import type { ExposureFinding } from '../model/exposure.ts'
+import type { Service } from '../model/service.ts'
+import { getPath, listOf, textOf, type Json } from '../util/json.ts'
+import { readPorts, readSpecPairs } from './serviceSettings.ts'
+
+type ExposureFacts = Pick<Service, 'mountsDockerSocket' | 'plainPasswords'>
+export type ExposedService = Pick<Service, 'name' | 'image' | 'labels' | 'ports'> & ExposureFacts
+
+export interface Exposure extends Pick<ExposureFinding, 'kind' | 'serious' | 'title' | 'reason' | 'fix'> {
+  /** The affected ports, variables or objects. A dismissed finding returns if it gains a subject. */
+  readonly subjects: readonly string[]
+}
+
+/** Variables that each official image also reads from the file named by `VARIABLE_FILE`. */
+const FILE_VARIABLES = new Map([
+  ['postgres', ['POSTGRES_PASSWORD']],
+  ['mysql', ['MYSQL_ROOT_PASSWORD', 'MYSQL_PASSWORD']],
+  ['mariadb', ['MARIADB_ROOT_PASSWORD', 'MARIADB_PASSWORD', 'MYSQL_ROOT_PASSWORD', 'MYSQL_PASSWORD']],
+  ['mongo', ['MONGO_INITDB_ROOT_PASSWORD']],
+  ['wordpress', ['WORDPRESS_DB_PASSWORD']],
+])
+/** Matches an official image on Docker Hub or a mirror. Other vendors' images may not read `_FILE` variables. */
+const OFFICIAL_IMAGE = /^(?:[^/.:]*[.:][^/]*\/)?(?:library\/)?(\w+)(?:[:@][^/]*)?$/
+
+export const containsDockerSocket = (source: string): boolean =>
+  /\/docker\.sock$|^(?:\/var)?\/run\/?$/.test(source)
+
+export function readExposureFacts(spec: Json): ExposureFacts {
+  const container = getPath(spec, 'TaskTemplate', 'ContainerSpec')
+  const variables = FILE_VARIABLES.get(OFFICIAL_IMAGE.exec(textOf(getPath(container, 'Image')))?.[1] ?? '')
+  const plainPasswords = (variables ?? []).filter((variable) =>
+    readSpecPairs(spec, 'env').some(([name, value]) => name === variable && value !== ''),
+  )
+  const mountsDockerSocket = listOf(getPath(container, 'Mounts')).some((mount) =>
+    containsDockerSocket(textOf(getPath(mount, 'Source'))),
+  )
+  return {
+    ...(mountsDockerSocket && { mountsDockerSocket }),
+    ...(plainPasswords.length > 0 && { plainPasswords }),
+  }
+}
+
+/** Describes a service that is not deployed yet. */
+export const toExposedService = (name: string, spec: Json): ExposedService => ({
+  name,
+  image: textOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Image')),
+  labels: Object.fromEntries(readSpecPairs(spec, 'labels')),
+  ports: readPorts(spec),
+  ...readExposureFacts(spec),
+})
+
+export const findServiceExposures = (service: ExposedService): Exposure[] =>
+  [findDatabasePorts, findDockerSocket, findPlainPasswords].flatMap((find) => find(service) ?? [])
+
+function findDatabasePorts(service: ExposedService): Exposure | null {
+  const ports = service.ports.filter(({ target }) => isDatabasePort(service, target))
+  if (ports.length === 0) return null
+  const numbers = new Set(ports.map(({ published, target }) => published ?? target))
+  return {
+    kind: 'databasePort',
+    serious: true,
+    title: `${service.name} publishes database ${numbers.size === 1 ? 'port' : 'ports'} ${[...numbers].join(', ')}`,
+    reason: DATABASE_PORT_RISK,
+    fix: DATABASE_PORT_FIX,
+    subjects: ports.map(({ published, target, mode }) => `${published}:${target} ${mode}`),
+  }
+}
+
+function findDockerSocket({
+  name,
+  image,
+  labels,
+  ports,
+  mountsDockerSocket,
+}: ExposedService): Exposure | null {
+  if (mountsDockerSocket !== true) return null
+  const enable = labels['traefik.enable']?.toLowerCase()
+  const isRouted =
+    enable === 'true' ||
+    (enable !== 'false' && Object.keys(labels).some((key) => /^traefik\.\w+\.routers\./i.test(key)))
+  if (ports.length === 0 && !isRouted) return null
+  // Traefik needs both public ports and the Docker API, so this is its normal configuration.
+  const isProxy = isTraefik(image)
+  return {
+    kind: 'dockerSocket',
+    serious: !isProxy,
+    title: `${name} is reachable from outside and mounts the Docker socket`,
+    reason:
+      'Anyone who takes over this service has root access to its node, and on a manager to the whole swarm. A read-only mount does not prevent this.',
+    fix: isProxy
+      ? 'Traefik reads its routes from Docker. Keep Traefik up to date, or connect it through a read-only socket proxy.'
+      : 'Remove the mount, or remove the service’s published ports and domains and connect through SSH.',
+    subjects: [...ports.map(({ target }) => String(target)), ...(isRouted ? ['route'] : [])],
+  }
+}
+
+function findPlainPasswords({ name, plainPasswords }: ExposedService): Exposure | null {
+  if (plainPasswords === undefined) return null
+  return {
+    kind: 'plainPassword',
+    serious: false,
+    title: `${name} has a password in ${plainPasswords.join(', ')}`,
+    reason: 'Anyone who can inspect the service or its containers can read environment variables.',
+    fix: `Add a secret with the same password to the service, and set ${plainPasswords.map((each) => `${each}_FILE`).join(', ')} to its path in /run/secrets instead.`,
+    subjects: plainPasswords,
+  }
+}
