@@ -8,6 +8,7 @@ const partsByPrefix: ReadonlyArray<readonly [prefix: string, part: string]> = [
   ['setup/failures', 'failures'],
   ['setup/serverLoss', 'failures'],
   ['apps/traefik', 'traefik'],
+  ['apps/sites/', 'traefik'],
   ['cluster/raftState/', 'failures'],
   ['cluster/recovery/', 'failures'],
   ['nodeLinks/', 'nodes'],

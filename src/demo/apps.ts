@@ -8,10 +8,10 @@ import type {
   BuildLine,
   RepositoryCommit,
   RepositoryRefs,
-  SiteCheck,
 } from '../shared/model/app.ts'
 import type { Handlers } from '../shared/contract/index.ts'
 import { AppError } from '../shared/errors.ts'
+import type { Service } from '../shared/model/service.ts'
 
 /** Apps without auto-deploy also have undeployed commits. */
 function commitsOf({ versions, autoDeploy }: App): RepositoryCommit[] {
@@ -99,14 +99,29 @@ function demoLog({ app, commit, seconds }: AppBuild): BuildLine[] {
 }
 
 const DAY_MS = 24 * 60 * 60_000
-/** The demo's domains do not exist, so the site check is faked. */
-function demoSiteCheck(): SiteCheck {
-  const inDays = (days: number): string => new Date(Date.now() + (days + 0.5) * DAY_MS).toISOString()
-  const certificate = { issuer: 'Let’s Encrypt', staging: false, validTo: inDays(61), renewsAt: inDays(31) }
-  return { status: 'ok', text: 'Responds with 200', hint: '', record: null, certificate }
+
+interface DemoSite {
+  readonly url: string
+  readonly service: Service
+  readonly proxy: Service | undefined
 }
 
-type FakedMethod = 'commits' | 'lookUp' | 'offers' | 'builds' | 'buildLog' | 'ask' | 'dns'
+/** The demo's domains do not exist, so each response is derived from the simulated tasks. */
+export function probeDemoSite({ url, service, proxy }: DemoSite, address: string) {
+  if (proxy?.running === 0) return { kind: 'refused', address } as const
+  const validTo = new Date(Date.now() + 61.5 * DAY_MS)
+  const certificate = { trusted: true, subject: '', issuer: 'Let’s Encrypt', validTo, fingerprint: '' }
+  return {
+    kind: 'answer',
+    address,
+    code: service.running > 0 ? 200 : 503,
+    responseMs: 20 + url.length,
+    isPlain404: false,
+    certificate: url.startsWith('https:') ? certificate : null,
+  } as const
+}
+
+type FakedMethod = 'commits' | 'lookUp' | 'offers' | 'builds' | 'buildLog' | 'dns'
 
 /** @param addresses returns the node addresses that the demo's domains resolve to */
 export function demoApps(
@@ -132,7 +147,6 @@ export function demoApps(
         throw new AppError('engine.notFound', 'The log of this build is no longer available.')
       return demoLog(found)
     },
-    ask: async () => demoSiteCheck(),
     dns: async ({ connectionId }) => ({ addresses: addresses(connectionId) }),
   }
 }

@@ -47,6 +47,7 @@ async function main(): Promise<void> {
     version,
     dataDir,
     worksInBackground: true,
+    siteChecks: {},
     homeDir: homedir(),
     env,
     platform,

@@ -53,4 +53,11 @@ export interface AppDeps {
   readonly worksInBackground?: boolean
   /** The pause between background checks of mounted shares. Default: 30 seconds. */
   readonly shareCheckIntervalMs?: number
+  /** Allows requests to the clusters' domains. Tests omit this, so that they never contact a real host. */
+  readonly siteChecks?: {
+    /** Default: this computer's resolver. */
+    readonly resolve?: (host: string) => Promise<{ readonly address: string }>
+    /** Default: one minute. */
+    readonly intervalMs?: number
+  }
 }

@@ -42,6 +42,7 @@ export async function openApplication(
     host: 'desktop',
     version,
     worksInBackground: true,
+    siteChecks: {},
     homeDir: homedir(),
     env,
     platform,

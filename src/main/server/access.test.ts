@@ -549,6 +549,7 @@ const swarmBody = { advertiseAddr: '10.0.0.1' }
 /** A valid body for each route that requires one. */
 const bodies: Readonly<Record<string, unknown>> = {
   'PUT /api/heartbeat': { url: 'http://127.0.0.1:9/' },
+  'PUT /api/swarm/site-checks': { enabled: true },
   'POST /api/actions': { kind: 'service.restart', service: 'shop_web' },
   'POST /api/swarm/rebuild': { scope: { kind: 'node', node: 'gone' } },
   'POST /api/swarm/rebuild/proposal': { scope: { kind: 'node', node: 'gone' } },

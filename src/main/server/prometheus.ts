@@ -4,6 +4,7 @@ import type { ClusterHealth, ClusterStatistics } from '../../shared/model/cluste
 import { countDirections, CONFIRM_AFTER_TESTS, type NetworkTest } from '../../shared/model/networkTest.ts'
 import { availability, nodeState, type SwarmNode } from '../../shared/model/node.ts'
 import type { MountedShare } from '../../shared/model/share.ts'
+import type { MonitoredSite } from '../../shared/model/site.ts'
 import { runInSlices, type SliceableWork } from '../core/jobs/runInSlices.ts'
 import { selectClusters } from '../features/metrics/index.ts'
 import {
@@ -18,6 +19,7 @@ import {
   type NodesAndServices,
   type NamedMetrics,
 } from './clusterMetrics.ts'
+import { SITE_GAUGES } from './siteMetrics.ts'
 
 /** One connection's data. Fields are null if the cluster did not respond in time. */
 export interface ScrapeResult {
@@ -29,6 +31,7 @@ export interface ScrapeResult {
   /** The latest network test between nodes, or null if none has run. */
   readonly network: NetworkTest | null
   readonly shares?: readonly MountedShare[]
+  readonly sites?: readonly MonitoredSite[]
   readonly automation?: AutomationSnapshot | undefined
 }
 
@@ -51,7 +54,7 @@ export async function scrape(
       // The connection may have been removed meanwhile, which must not fail the scrape of the others.
       const automation = await readAutomation(client, id, stacks === undefined, signal).catch(() => undefined)
       try {
-        const [health, statistics, members, { latest: network }, shares] = await Promise.all([
+        const [health, statistics, members, { latest: network }, shares, sites] = await Promise.all([
           client.cluster.health({ connectionId: id }, { signal: deadline }),
           client.cluster.statistics({ connectionId: id }, { signal: deadline }),
           listNodesAndServices(client, id, deadline),
@@ -59,8 +62,9 @@ export async function scrape(
             ? client.nodes.network({ connectionId: id }, { signal: deadline })
             : { latest: null },
           stacks === undefined ? client.volumes.mounted({ connectionId: id }, { signal: deadline }) : [],
+          client.sites.list({ connectionId: id }, { signal: deadline }),
         ])
-        return { id, name, health, statistics, members, network, shares, automation }
+        return { id, name, health, statistics, members, network, shares, sites, automation }
       } catch {
         // Reported as `swarmdeck_up` 0. The reason is shown in the interface and the log.
         return { id, name, health: null, statistics: null, members: null, network: null, automation }
@@ -373,6 +377,13 @@ export function* formatPrometheus(all: readonly ScrapeResult[]): SliceableWork<s
       'service_restarts',
       'Unplanned restarts since the service was created or updated.',
       services((service) => service.restarts),
+    ),
+    ...SITE_GAUGES.map(({ name, help, samples }) =>
+      gauge(
+        name,
+        help,
+        perConnection(({ sites = [] }) => samples(sites)),
+      ),
     ),
     ...AUTOMATION_GAUGES.map(({ name, help, samples }) =>
       gauge(

@@ -338,6 +338,20 @@ export const siteQuery = (
     retry: false,
   })
 
+export const sitesQuery = (client: Client, connectionId: string) =>
+  queryOptions({
+    queryKey: [...keys.connection(connectionId), 'sites'],
+    queryFn: ({ signal }) => client.sites.list({ connectionId }, { signal }),
+    staleTime: 0,
+    refetchInterval: ({ state }) => (state.data?.some((site) => site.state === 'pending') ? 2000 : 10_000),
+  })
+
+export const siteSettingsQuery = (client: Client, connectionId: string) =>
+  queryOptions({
+    queryKey: [...keys.connection(connectionId), 'sites', 'settings'],
+    queryFn: ({ signal }) => client.sites.settings({ connectionId }, { signal }),
+  })
+
 /** Secret and config names for autocomplete and search. New objects appear within a minute. */
 export const objectNamesQuery = (client: Client, connectionId: string) =>
   queryOptions({

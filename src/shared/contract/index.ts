@@ -27,6 +27,7 @@ import { registriesContract } from './registries.ts'
 import { secretsContract } from './secrets.ts'
 import { servicesContract } from './services.ts'
 import { setupContract } from './setup.ts'
+import { sitesContract } from './sites.ts'
 import { stacksContract } from './stacks.ts'
 import { standaloneContract } from './standalone.ts'
 import { swarmContract } from './swarm.ts'
@@ -48,6 +49,7 @@ export const contract = {
   templates: templatesContract,
   builds: buildsContract,
   apps: appsContract,
+  sites: sitesContract,
   previews: previewsContract,
   webhooks: webhooksContract,
   standalone: standaloneContract,

@@ -169,9 +169,16 @@ export const app = z.object({
 })
 export type App = z.infer<typeof app>
 
-/** The result of a test request to an app's URL. */
+export const siteCause = z.enum(['dns', 'proxy', 'route', 'certificate', 'service'])
+
+/** The result of a test request to a URL. */
 export const siteCheck = z.object({
   status: z.enum(['ok', 'warn', 'bad']),
+  /** Omitted if nothing is wrong, or if the site could not be checked. */
+  cause: siteCause.optional(),
+  /** The HTTP status. Like `responseMs`, omitted if there was no response. */
+  code: z.number().int().optional(),
+  responseMs: z.number().optional(),
   /** A short summary, such as `DNS points elsewhere`. */
   text: z.string(),
   /** The cause and the fix. May be empty. */
@@ -188,6 +195,7 @@ export const siteCheck = z.object({
       validTo: z.iso.datetime(),
       /** When Traefik renews the certificate. */
       renewsAt: z.iso.datetime(),
+      expiresSoon: z.boolean().optional(),
     })
     .nullable(),
 })

@@ -2,6 +2,7 @@
 import { z } from 'zod'
 import { appErrorData } from '../errors.ts'
 import { action } from '../actions/index.ts'
+import { siteCause } from './app.ts'
 import { linkState } from './connection.ts'
 import { network } from './network.ts'
 import { swarmNode } from './node.ts'
@@ -64,10 +65,14 @@ export const healthReason = z.object({
     'notBackedUp',
     'shareHung',
     'shareFull',
+    'siteDown',
+    'siteCertificate',
     'dataNotInVolume',
   ]),
   /** Identifies a finding that has no `link`. For a network share, this is the share's server. */
   subject: z.string().optional(),
+  /** The failing component of a `siteDown` or `siteCertificate` finding. */
+  cause: siteCause.optional(),
   /** A one-clause summary, such as how many of a service's replicas are running. */
   text: z.string(),
   /** The cause in plain language, if known. */
@@ -84,7 +89,8 @@ export type HealthReason = z.infer<typeof healthReason>
 
 export const clusterHealth = z.object({
   /**
-   * `critical`: quorum is lost, a node is down or isolated, or a service is crash looping or has no running tasks.
+   * `critical`: quorum is lost, a node is down or isolated, a site is down, or a service is crash looping or has no
+   * running tasks.
    * `degraded`: less is running than desired.
    */
   overall: z.enum(['healthy', 'degraded', 'critical']),

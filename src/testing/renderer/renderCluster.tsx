@@ -120,6 +120,8 @@ export function renderCluster(
   const defaults: FakeHandlers = {
     'connections.watch': () => [[{ connection: snapshot.connection, glance }]],
     'actions.watch': () => operationQueue.items(),
+    'sites.list': () => [],
+    'sites.settings': () => ({ enabled: true }),
     'app.info': () => ({
       version: '0.1.0',
       host: 'browser',

@@ -6,6 +6,7 @@ import type { ClusterState } from '../state/clusterState.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
 import type { RawSpec } from '../state/read/rawService.ts'
+import type { SiteGuard } from './siteGuard.ts'
 
 /** Cluster access for multi-step actions. Both methods throw if the cluster is unavailable. */
 export interface StepTools {
@@ -82,6 +83,8 @@ export interface AcceptedAction {
   readonly onStart?: (operationId: string) => void
   /** Runs after the change has converged and before the operation ends. If it throws, the operation fails with that error. */
   readonly verify?: (tools: StepTools, signal: AbortSignal) => Promise<void>
+  /** Checks the service's sites after a polled change has converged. Multi-step actions run their guard themselves. */
+  readonly siteGuard?: SiteGuard | undefined
   readonly onEnd?: (state: OperationState, detail: string) => void
   /**
    * Describes each active temporary change and the command that reverts it. Shown if the cleanup at shutdown

@@ -9,6 +9,7 @@ import type { ImageRegistry } from '../store/imageRegistry.ts'
 import type { RawSpec } from '../state/read/rawService.ts'
 import type { AcceptedAction } from './acceptedAction.ts'
 import type { ActionContext, PreviewBody } from './defineAction.ts'
+import type { GuardedDeploy, SiteGuard } from './siteGuard.ts'
 
 /**
  * Dependencies available to every action. Features provide some of them through `Feature.tools`, so actions
@@ -59,6 +60,8 @@ export interface ActionTools {
   readonly replicaJournal: ReplicaJournal
   /** Throws `data.atRisk` if the changes put data at risk. Used by actions that compute their changes while running. */
   readonly guardData?: (changes: readonly SpecChange[]) => Promise<void>
+  /** Call before a deploy changes anything. Returns undefined if its services have no working site. */
+  readonly guardSites?: (deploy: GuardedDeploy, signal: AbortSignal) => Promise<SiteGuard | undefined>
   /**
    * Updates backup rules after a volume has moved.
    * @returns the names of the changed rules

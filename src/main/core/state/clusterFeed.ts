@@ -7,6 +7,7 @@ import type { ClusterChange, SwarmEvent } from '../../../shared/model/cluster.ts
 import type { LinkState } from '../../../shared/model/connection.ts'
 import type { BrokenRoute } from '../../../shared/model/networkTest.ts'
 import type { MountedShare } from '../../../shared/model/share.ts'
+import type { MonitoredSite } from '../../../shared/model/site.ts'
 import type { LostAddress } from '../../../shared/model/swarm.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import type { Log } from '../deps.ts'
@@ -73,6 +74,7 @@ export class ClusterFeed {
   #pressures: readonly ResourcePressure[] = []
   #brokenRoutes: readonly BrokenRoute[] = []
   #shares: readonly MountedShare[] = []
+  #sites: ClusterState['sites']
   #backups: ServiceBackups | null = null
   #poller: ClusterPoller | null = null
   #reading: AbortController | null = null
@@ -292,6 +294,12 @@ export class ClusterFeed {
     this.#publish({ ...this.#snapshot, state: { ...this.state, shares } })
   }
 
+  setSites(sites: readonly MonitoredSite[]): void {
+    if (isDeepStrictEqual(this.#sites, sites)) return
+    this.#sites = sites
+    this.#publish({ ...this.#snapshot, state: { ...this.state, sites } })
+  }
+
   setBackups(backups: ServiceBackups | null): void {
     if (isDeepStrictEqual(this.#backups, backups)) return
     this.#backups = backups
@@ -450,6 +458,7 @@ export class ClusterFeed {
               pressures: this.#pressures,
               brokenRoutes: this.#brokenRoutes,
               shares: this.#shares,
+              sites: this.#sites,
               backups: this.#backups,
             },
           },

@@ -7,6 +7,7 @@ import type { BrokenRoute } from '../../../shared/model/networkTest.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { MountedShare } from '../../../shared/model/share.ts'
+import type { MonitoredSite } from '../../../shared/model/site.ts'
 import type { LostAddress } from '../../../shared/model/swarm.ts'
 import type { Task, TaskState } from '../../../shared/model/task.ts'
 import { findUnresolvedFailures } from './health/serviceReason.ts'
@@ -40,6 +41,8 @@ export interface ClusterState {
   readonly brokenRoutes?: readonly BrokenRoute[]
   /** Empty until the background check has found a mounted share. */
   readonly shares?: readonly MountedShare[]
+  /** Missing until the site checks have started. */
+  readonly sites?: readonly MonitoredSite[] | undefined
   /** Null or missing if no service stores data on a node's local disk. */
   readonly backups?: ServiceBackups | null
 }

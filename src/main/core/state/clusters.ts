@@ -8,6 +8,7 @@ import type {
 } from '../../../shared/model/connection.ts'
 import type { BrokenRoute } from '../../../shared/model/networkTest.ts'
 import type { MountedShare } from '../../../shared/model/share.ts'
+import type { MonitoredSite } from '../../../shared/model/site.ts'
 import type { LostAddress } from '../../../shared/model/swarm.ts'
 import type { Host } from '../hosts/host.ts'
 import { watchChanges } from '../jobs/watchChanges.ts'
@@ -170,6 +171,10 @@ export class Clusters {
 
   setShares(id: string, shares: readonly MountedShare[]): void {
     this.#open.get(id)?.feed.setShares(shares)
+  }
+
+  setSites(id: string, sites: readonly MonitoredSite[]): void {
+    this.#open.get(id)?.feed.setSites(sites)
   }
 
   setBrokenRoutes(id: string, routes: readonly BrokenRoute[]): void {

@@ -30,6 +30,7 @@ function scopeState(scope: StackScope, state: ClusterState): ClusterState {
     ),
     brokenRoutes: [],
     shares: scopeShares(services, state.shares),
+    sites: state.sites?.filter(({ serviceId }) => services.has(serviceId)),
     backups: null,
   }
 }

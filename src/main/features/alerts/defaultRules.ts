@@ -42,6 +42,8 @@ export const defaultAlertRules: AlertRule[] = [
   rule('serviceCpu', 'High service CPU usage', aboveThreshold('cpu', 90, 'service'), 10, false),
   rule('shareHung', 'Share not responding', onFindings('shareHung'), 1),
   rule('shareFull', 'Share filling up', onFindings('shareFull'), 1),
+  rule('siteDown', 'Site down', onFindings('siteDown'), 0),
+  rule('siteCertificate', 'Site certificate expiring', onFindings('siteCertificate'), 0),
   rule('host', 'Always-on host unreachable', { kind: 'self', what: 'host' }, 2),
   rule('heartbeat', 'Heartbeat failing', { kind: 'self', what: 'heartbeat' }, 5),
   rule('downtime', 'Swarmdeck was down', { kind: 'self', what: 'downtime' }, 0),

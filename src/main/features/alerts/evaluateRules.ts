@@ -5,6 +5,7 @@ import type { TaskMetrics } from '../../../shared/model/metrics.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { memoize } from '../../../shared/util/memoize.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
+import { isSiteRecoveryUnknown } from '../../core/state/health/siteFindings.ts'
 import type { MetricsSnapshot } from '../metrics/index.ts'
 import type { AlertDetails } from './alertStore.ts'
 import type { Failure } from './failures.ts'
@@ -64,11 +65,12 @@ export function evaluateRules(
   return {
     active,
     isUnknown: (key) => {
-      const [ruleId = '', subject = ''] = key.split(' ')
+      const [ruleId = '', subject = '', topic] = key.split(' ')
       const when = kinds.get(ruleId)
       if (when?.kind === 'away') return state.link.state === 'connecting'
       if (when?.kind === 'failed' || when?.kind === 'self') return false
       if (!isConnected) return true
+      if (topic === 'siteDown' || topic === 'siteCertificate') return isSiteRecoveryUnknown(state, subject)
       return (
         when?.kind === 'figure' &&
         (state.nodes.has(subject) || state.services.has(subject)) &&

@@ -9,6 +9,7 @@ import {
 import { AppError } from '../../../shared/errors.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { formatList } from '../../core/actions/consequence.ts'
+import { runSiteGuard, type SiteVerdict } from '../../core/actions/siteGuard.ts'
 import { runSteps, type Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
@@ -108,9 +109,12 @@ export async function deployApp(
     },
   }
   let wasSpecSubmitted = false
+  let siteVerdict: SiteVerdict | null = null
   const run: Step = {
     title: existing === undefined ? `Create ${app}` : `Update ${app}`,
     async *run(stepTools, stopSignal) {
+      const deploy = { services: [serviceId], isAutomatic: action.automatic }
+      const siteGuard = await tools.guardSites?.(deploy, stopSignal)
       const stepEngine = await stepTools.engine(stopSignal)
       if (existing === undefined) {
         const body = buildSpec(null)
@@ -137,6 +141,16 @@ export async function deployApp(
       if (started.state === 'stopped' || started.state === 'superseded') return started
       ;({ finding } = started)
       if (started.state === 'failed') throw withStageHint(started.error, plan)
+      if (siteGuard !== undefined) {
+        siteVerdict = yield* runSiteGuard(siteGuard, (detail) => ({ detail, log: [detail] }), stopSignal)
+        const { state, detail } = siteVerdict
+        if (state === 'stopped') return { state }
+        if (state !== 'converged')
+          throw new AppError('operation.failed', `${detail}.`, {
+            hint: 'Check the app’s logs, and deploy a fix.',
+          })
+        yield { detail, log: [detail] }
+      }
       return { state: 'done', detail: `${app} is running commit ${commit}${findingSuffix(finding)}` }
     },
   }
@@ -158,6 +172,17 @@ export async function deployApp(
         detail: failedHosts.length === 0 ? 'Done' : `Could not clean up ${formatList(failedHosts)}`,
       }
     },
+  }
+  const describeState = (isStopped: boolean): string => {
+    if (siteVerdict?.state === 'failed') return `Commit ${commit} was rolled out`
+    if (siteVerdict?.state === 'rolledBack') return `Commit ${commit} is not live`
+    if (wasSpecSubmitted && isStopped)
+      return `Docker already has commit ${commit} of ${app} and continues the rollout`
+    if (isCanary) return `The live version of ${app} is unchanged`
+    if (existing !== undefined) return `${app} is still running its previous version`
+    return serviceId === ''
+      ? `${app} has not been created`
+      : `${app} was created, but is not running correctly`
   }
   return {
     target: { kind: 'service', id: existing?.id ?? null, name: app },
@@ -187,16 +212,7 @@ export async function deployApp(
                 isCanary
                   ? `Commit ${commit} is running as a canary of ${app}${findingSuffix(finding)}`
                   : `${app} is running commit ${commit}${findingSuffix(finding)}`,
-              describeState: () =>
-                wasSpecSubmitted && stopSignal.aborted
-                  ? `Docker already has commit ${commit} of ${app} and continues the rollout`
-                  : isCanary
-                    ? `The live version of ${app} is unchanged`
-                    : existing !== undefined
-                      ? `${app} is still running its previous version`
-                      : serviceId === ''
-                        ? `${app} has not been created`
-                        : `${app} was created, but is not running correctly`,
+              describeState: () => describeState(stopSignal.aborted),
             },
             stepTools,
             stopSignal,

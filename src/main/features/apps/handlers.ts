@@ -4,11 +4,10 @@ import type { Handlers } from '../../../shared/contract/index.ts'
 import { appsOf } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { App } from '../../../shared/model/app.ts'
-import { checkSite } from './checkSite.ts'
+import type { Sites } from './sites/index.ts'
 import { inspectSource, detectAppInContext } from './inspectSource.ts'
 import { countErrorLines } from './countErrorLines.ts'
 import type { CommitWatch } from './watchCommits.ts'
-import type { NodeLinks } from '../../core/nodeLinks/nodeLinks.ts'
 import type { BuildContext, ExpiringStore } from '../images/index.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import { listRefs, type GitDeps } from '../../core/git/cloneGit.ts'
@@ -18,7 +17,7 @@ import { owners, type Secrets } from '../../core/store/secrets.ts'
 
 export interface AppsDeps {
   readonly clusters: Clusters
-  readonly nodeLinks: Pick<NodeLinks, 'hostUnlessRefused'>
+  readonly checkApp: Sites['checkApp']
   readonly contexts: ExpiringStore<BuildContext>
   readonly git: GitDeps
   readonly store: AppStore
@@ -28,7 +27,7 @@ export interface AppsDeps {
 
 export function appsHandlers({
   clusters,
-  nodeLinks,
+  checkApp,
   contexts,
   git,
   store,
@@ -72,16 +71,8 @@ export function appsHandlers({
       ])
       return { present, next: canary }
     },
-    ask: async ({ connectionId, app: name, domain }, { signal }) => {
-      const app = await getApp(connectionId, name, signal)
-      const state = await clusters.get(connectionId).feed.synced(signal)
-      const tools = {
-        engine: (requestSignal: AbortSignal) => clusters.engine(connectionId, requestSignal),
-        host: (nodeId: string, requestSignal: AbortSignal) =>
-          nodeLinks.hostUnlessRefused(connectionId, nodeId, requestSignal),
-      }
-      return checkSite(app, domain, state, tools, signal)
-    },
+    ask: async ({ connectionId, app, domain }, { signal }) =>
+      checkApp(connectionId, await getApp(connectionId, app, signal), domain, signal),
     dns: async ({ domain }) => {
       const found = await lookup(domain, { all: true }).catch(() => [])
       return { addresses: found.map(({ address }) => address) }

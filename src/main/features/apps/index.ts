@@ -1,11 +1,12 @@
-// Apps built from Git, with their previews and automatic deploys.
+// Apps built from Git, with their previews and automatic deploys, and the checks of all websites.
 import { buildDemoVersion, demoApps, rejectRepositoryChange } from '../../../demo/apps.ts'
 import { isAutomatic, readPreviewSettings } from '../../../shared/apps/appPreviews.ts'
 import { appsOf, isApp, readCanaryRecord, readAppRecord } from '../../../shared/apps/appRecord.ts'
-import type { Handlers } from '../../../shared/contract/index.ts'
+import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { isInSwarmRegistry } from '../../../shared/apps/swarmRegistry.ts'
 import type { RunAction } from '../../core/actions/acceptedAction.ts'
+import type { GuardedDeploy } from '../../core/actions/siteGuard.ts'
 import type { ActionTools, GetTools } from '../../core/actions/tools.ts'
 import type { BuildContext, ExpiringStore } from '../images/index.ts'
 import type { Core } from '../../core/core.ts'
@@ -17,7 +18,7 @@ import { lateBinding } from '../../core/lateBinding.ts'
 import type { StackActionTools } from '../stacks/index.ts'
 import { buildVersion } from './buildVersion.ts'
 import { createBuildSecretStore } from './buildSecrets.ts'
-import { checkSite } from './checkSite.ts'
+import { createSites } from './sites/index.ts'
 import { deployLatestCommit } from './deployLatestCommit.ts'
 import { countErrorLines } from './countErrorLines.ts'
 import { appsHandlers } from './handlers.ts'
@@ -84,7 +85,7 @@ export function createAppsFeature(
   core: Core,
   { git, logins, stacks, contexts, run: runAction, followed, isChanging, previewTools }: AppsFeatureDeps,
 ) {
-  const { deps, store, clusters, nodeLinks, self } = core
+  const { deps, store, clusters, self } = core
   const { log } = deps
   const appStore = createAppStore(store.database)
   const run = (...args: [connectionId: string, request: Parameters<RunAction>[1]]) => runAction(...args, self)
@@ -121,9 +122,10 @@ export function createAppsFeature(
     log,
   })
   lateWatch.set(watch)
+  const sites = createSites(core, previewTools)
   const realHandlers = appsHandlers({
     clusters,
-    nodeLinks,
+    checkApp: sites.checkApp,
     contexts,
     git,
     store: appStore,
@@ -162,7 +164,9 @@ export function createAppsFeature(
     },
     extendTools,
     actions: bindTools(appActions, extendTools),
-    tools: ({ id, name }: ActionTools['connection']) => ({
+    tools: ({ id, name }: ActionTools['connection'], caller: Caller) => ({
+      guardSites: (deploy: GuardedDeploy, signal: AbortSignal) =>
+        sites.guardSites({ id, name }, caller, deploy, signal),
       logins: (image: string) =>
         isInSwarmRegistry(image)
           ? readRegistryAuth(previewTools({ id, name }), AbortSignal.timeout(2 * BACKGROUND_TIMEOUT_MS))
@@ -170,6 +174,7 @@ export function createAppsFeature(
     }),
     handlers: {
       previews: previews.handlers,
+      sites: sites.handlers,
       webhooks: webhooks.handlers,
       apps: {
         ...realHandlers,
@@ -178,25 +183,14 @@ export function createAppsFeature(
         offers: (request, context) => handlersFor(request).offers(request, context),
         builds: (request, context) => handlersFor(request).builds(request, context),
         buildLog: (request, context) => handlersFor(request).buildLog(request, context),
-        ask: (request, context) => handlersFor(request).ask(request, context),
         dns: (request, context) => handlersFor(request).dns(request, context),
       } satisfies Handlers['apps'],
     },
     background: (lease: Lease) => {
       const holdsLease = (): boolean => lease.held
       const certificates = new CertificateWatch({
-        probe: async (id, app, domain) => {
-          const engine = (signal: AbortSignal) => clusters.engine(id, signal)
-          const host = (node: string, signal: AbortSignal) => nodeLinks.hostUnlessRefused(id, node, signal)
-          const deadline = AbortSignal.timeout(BACKGROUND_TIMEOUT_MS)
-          return checkSite(
-            app,
-            domain,
-            await clusters.get(id).feed.synced(deadline),
-            { engine, host },
-            deadline,
-          )
-        },
+        probe: (id, app, domain) =>
+          sites.checkApp(id, app, domain, AbortSignal.timeout(BACKGROUND_TIMEOUT_MS)),
         run,
       })
       const connectionsWithApps = () => {
@@ -205,6 +199,7 @@ export function createAppsFeature(
       }
       const stopFunctions = [
         watch.start(holdsLease),
+        sites.start(),
         forEachPeriodically({ holdsLease, log, intervalMs: 60_000, all: connectedApps }, (app) =>
           certificates.check(app),
         ),

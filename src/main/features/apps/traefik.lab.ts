@@ -1,20 +1,7 @@
 // An app behind a real Traefik: the binary at TRAEFIK_PATH runs in the service that Swarmdeck creates.
-import { execFileSync } from 'node:child_process'
-import type dns from 'node:dns'
-import type { LookupAddress } from 'node:dns'
-import {
-  copyFileSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs'
+import { readFileSync } from 'node:fs'
 import http, { type IncomingMessage } from 'node:http'
 import https from 'node:https'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { setTimeout as pause } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
@@ -24,6 +11,7 @@ import { addressOfNode, hasLab, labInput, labScript, tryOn } from '../../../test
 import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 import { labRepository } from '../../../testing/lab/labRepository.ts'
 import { verifiedTraefikLabels } from '../../../testing/apps/verifiedTraefikLabels.ts'
+import { makeTraefikImage, type Authorities } from '../../../testing/apps/traefikImage.ts'
 
 const traefik = process.env['TRAEFIK_PATH'] ?? ''
 /** Pebble is Let's Encrypt's test certificate authority. */
@@ -32,18 +20,14 @@ const shop = 'shop.example.com'
 const settings = { kind: 'app.proxy', node: 'node1', email: 'ops@lab.test' } as const
 
 // The lab has no DNS, so resolve every name to node1.
-vi.mock('node:dns', async (load) => ({
-  ...(await load<typeof dns>()),
-  lookup: (_: string, done: (error: null, found: LookupAddress) => void) =>
-    done(null, { address: addressOfNode(1), family: 4 }),
-}))
+const siteChecks = { resolve: async () => ({ address: addressOfNode(1) }) }
 
 describe.skipIf(!hasLab || traefik === '')('an app behind Traefik, on the lab', () => {
   let lab: LabApp
   const { git, commit, write, deploy, remove } = labRepository('shop', () => lab)
   beforeAll(async () => {
     makeTraefikImage(traefik, pebble === '' ? null : startAuthorities(pebble))
-    lab = await labApp()
+    lab = await labApp([1, 2, 3], false, { siteChecks })
     tryOn(1, 'docker', 'service', 'rm', 'shop', 'shop-next', 'traefik')
     // Delete ACME accounts from earlier test runs, which the new certificate authorities would reject.
     tryOn(1, 'timeout', '60', 'sh', '-c', 'until docker volume rm -f traefik-certificates; do sleep 1; done')
@@ -267,14 +251,6 @@ function startTraffic() {
   }
 }
 
-/** ACME directory URLs. */
-interface Authorities {
-  readonly staging: string
-  readonly trusted: string
-  /** The certificate of the authorities' HTTPS endpoints. */
-  readonly certificate: string
-}
-
 /** Starts two certificate authorities on node2, which resolves the shop's domain through /etc/hosts. */
 function startAuthorities(program: string): Authorities {
   const address = addressOfNode(2)
@@ -305,46 +281,6 @@ function startAuthorities(program: string): Authorities {
     return `https://${address}:${port}/dir`
   })
   return { staging, trusted, certificate: onNode2('cat', '/pebble.pem') }
-}
-
-/** Builds a local Traefik image. If `authorities` is null, its ACME requests go to a closed port. */
-function makeTraefikImage(program: string, authorities: Authorities | null): void {
-  const { image } = proxyDraft({ node: 'node1', email: '', staging: true, redirect: true, domain: '' })
-  const folder = mkdtempSync(join(tmpdir(), 'traefik-'))
-  copyFileSync(program, join(folder, 'traefik'))
-  const nowhere = 'https://127.0.0.1:1/directory'
-  const { staging, trusted, certificate } = authorities ?? {
-    staging: nowhere,
-    trusted: nowhere,
-    certificate: '',
-  }
-  writeFileSync(join(folder, 'authorities.pem'), certificate)
-  const resolver = '--certificatesResolvers.letsencrypt.acme'
-  writeFileSync(
-    join(folder, 'start'),
-    `server=${trusted}
-for arg; do
-  shift
-  case $arg in *caServer=*) server=${staging} ;; *) set -- "$@" "$arg" ;; esac
-done
-${authorities === null ? '' : `set -- "$@" ${resolver}.caCertificates=/authorities.pem`}
-exec /traefik "$@" ${resolver}.caServer=$server
-`,
-  )
-  writeFileSync(
-    join(folder, 'Dockerfile'),
-    'FROM registry.lab:5000/web:1.0\nCOPY root /\nCOPY traefik start authorities.pem /\nENTRYPOINT ["sh", "/start"]\n',
-  )
-  // A dynamically linked binary needs at least its loader.
-  const loader = '/lib64/ld-linux-x86-64.so.2'
-  mkdirSync(join(folder, 'root', 'lib64'), { recursive: true })
-  if (existsSync(loader)) writeFileSync(join(folder, 'root', loader), readFileSync(loader), { mode: 0o755 })
-  const context = execFileSync('tar', ['-C', folder, '-c', '.'], { maxBuffer: 2 ** 30 })
-  rmSync(folder, { recursive: true })
-  labInput(context, 'exec', 'node1', 'docker', 'build', '-q', '-t', image, '-')
-  // Keep Docker from resolving the image on Docker Hub.
-  const names = '127.0.0.1 registry-1.docker.io auth.docker.io index.docker.io'
-  labInput(`${names}\n`, 'exec', 'node1', 'tee', '-a', '/etc/hosts')
 }
 
 /** Sends a GET request for `host` to node1: HTTP on port 80, HTTPS on port 443. */

@@ -22,6 +22,7 @@ import { createOperation } from './createOperation.ts'
 import { emptiesNode } from './interruptedOperations.ts'
 import type { DataGuard } from './dataGuard.ts'
 import { follow, type PolledPlan } from '../../core/actions/follow.ts'
+import { withSiteGuard } from '../../core/actions/siteGuard.ts'
 import { operationChanges, type OperationChange } from './operationChanges.ts'
 import { OperationList } from './operationList.ts'
 import { describePublishedUrls } from './publishedUrls.ts'
@@ -130,11 +131,16 @@ export class Operations {
       )
       work.signal.throwIfAborted()
       const actionTools = tools({ id: connectionId, name }, caller)
-      accepted = await this.#deps.guard.run(action, {
+      const service = findUpdatedService(action)
+      const siteGuard =
+        service === null ? undefined : await actionTools.guardSites?.({ services: [service] }, connecting)
+      work.signal.throwIfAborted()
+      const result = await this.#deps.guard.run(action, {
         engine,
         tools: { ...actionTools, replicaJournal: scaledServices.recording(actionTools.replicaJournal) },
         signal,
       })
+      accepted = { ...result, siteGuard }
     } catch (error) {
       const appError = this.#toRunError(error, signal)
       record(action, 'refused', appError.message)
@@ -296,7 +302,8 @@ export class Operations {
       nodes: () => clusters.get(connectionId).feed.state.nodes,
     }
     try {
-      for await (const status of follow(plan, accepted.target.name, clusterAccess, signal)) {
+      const updates = follow(plan, accepted.target.name, clusterAccess, signal)
+      for await (const status of withSiteGuard(updates, accepted.siteGuard, signal)) {
         if (signal.aborted) return
         const next = status.state === 'superseded' ? await this.#findSuperseding(id) : null
         const detail =
@@ -482,4 +489,10 @@ export class Operations {
 /** Returns the changes that the next start cannot revert automatically. */
 function getUnrevertableChanges({ action, leftovers }: AcceptedAction): readonly string[] | undefined {
   return action.kind === 'node.update' || action.kind === 'backup.restore' ? leftovers?.() : undefined
+}
+
+/** Returns the service if the action deploys a version of it in a single update. */
+function findUpdatedService(action: Action): string | null {
+  if (action.kind === 'app.switch') return action.app
+  return action.kind === 'service.image' || action.kind === 'service.edit' ? action.service : null
 }

@@ -1,7 +1,8 @@
-// The last log line of a finished deploy: the URLs of its published ports.
+// The last log line of a finished deploy: the URLs of its domains and published ports.
 import type { Action } from '../../../shared/actions/index.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { portAddress } from '../../../shared/network/portAddress.ts'
+import { findRoutes } from '../../../shared/network/siteTargets.ts'
 import { formatList } from '../../core/actions/consequence.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { findNodesWithoutMesh } from '../../core/state/health/routingMesh.ts'
@@ -16,7 +17,7 @@ const DEPLOY_ACTIONS: ReadonlySet<Action['kind']> = new Set<Action['kind']>([
 ])
 const MAX_URLS = 6
 
-/** Returns text such as `Open http://10.20.0.12:8080 (node2)`, or null if no port is published. */
+/** Returns text such as `Open http://10.20.0.12:8080 (node2)`, or null if there is no URL. */
 export function describePublishedUrls(
   { action, target }: Pick<Operation, 'action' | 'target'>,
   state: ClusterState,
@@ -28,7 +29,7 @@ export function describePublishedUrls(
   const nodesWithoutMesh = new Set(findNodesWithoutMesh(state))
   const nodes = [...state.nodes.values()]
   const meshNodes = nodes.filter(({ hostname }) => !nodesWithoutMesh.has(hostname))
-  const urls = deployed.flatMap(({ id, name, ports, image, labels }) => {
+  const portUrls = deployed.flatMap(({ id, name, ports, image, labels }) => {
     const running = [...state.tasks.values()].filter(
       (task) => task.serviceId === id && task.phase === 'running',
     )
@@ -41,5 +42,6 @@ export function describePublishedUrls(
         : `${address.url} (${deployed.length === 1 ? '' : `${name}, `}${address.node})`
     })
   })
+  const urls = [...deployed.flatMap((service) => findRoutes(service).map(({ url }) => url)), ...portUrls]
   return urls.length === 0 ? null : `Open ${formatList(urls, MAX_URLS)}`
 }

@@ -9,6 +9,7 @@ import { specChanges } from './planServices.ts'
 import { recordDeploy } from './recordDeploy.ts'
 import { formatList } from '../../core/actions/consequence.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
+import { withSiteGuard } from '../../core/actions/siteGuard.ts'
 import type { StackActionTools } from './stackActionTools.ts'
 
 export type DeployAction = ActionOf<'stack.deploy'>
@@ -33,6 +34,9 @@ export async function deployPlan(
 ): Promise<AcceptedAction> {
   const { plan } = pending
   if (plan.blocked) throw blockedError(pending)
+  const services = pending.services.flatMap((each) => each.live?.id ?? [])
+  const unchanged = pending.services.flatMap((each) => (each.changes ? [] : (each.live?.id ?? [])))
+  const siteGuard = await tools.guardSites?.({ services, unchanged }, signal)
   const live = await readLiveSwarm(engine, signal)
   assertPlanIsCurrent(pending, live)
   await tools.guardData?.(specChanges(pending.services, plan.items))
@@ -45,7 +49,8 @@ export async function deployPlan(
     target: { kind: 'stack', id: null, name: plan.stack },
     follow: {
       kind: 'steps',
-      run: (steps, stop) => settle(runDeploySteps(pending, known, tools, steps, stop, callbacks)),
+      run: (steps, stop) =>
+        settle(withSiteGuard(runDeploySteps(pending, known, tools, steps, stop, callbacks), siteGuard, stop)),
     },
     warnings: plan.findings.flatMap(({ severity, message }) => (severity === 'warning' ? [message] : [])),
     undo,

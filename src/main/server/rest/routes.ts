@@ -1,6 +1,7 @@
 // All REST routes. `call` maps a route to a contract method and `act` to an action. A route has code in `handlers/` only
 // if its request or response has a different shape. The first matching route wins.
 import { z } from 'zod'
+import { siteSettings } from '../../../shared/model/site.ts'
 import { heartbeatInput } from '../../../shared/model/alwaysOn.ts'
 import { rebuildScope } from '../../../shared/actions/rebuild.ts'
 import { destinationDraft } from '../../../shared/model/backupDestination.ts'
@@ -61,6 +62,9 @@ export const routes: readonly Route[] = [
 
   route('GET', '/api/swarm/info', 'Get cluster and engine details', call('cluster', 'info')),
   route('GET', '/api/swarm/health', 'Get the cluster health', call('cluster', 'health')),
+  route('GET', '/api/swarm/sites', 'List the results of the site checks', call('sites', 'list')),
+  route('GET', '/api/swarm/site-checks', 'Get whether sites are checked', call('sites', 'settings')),
+  route('PUT', '/api/swarm/site-checks', 'Turn site checks on or off', call('sites', 'configure', { body: siteSettings })),
   route('GET', '/api/swarm/single-points', 'List single points of failure', call('cluster', 'singlePoints')),
   route('GET', '/api/swarm/exposure', 'Get the exposure review', call('exposure', 'review')),
   route('POST', '/api/swarm/exposure/check', 'Check the exposure of all nodes', call('exposure', 'check')),

@@ -20,6 +20,8 @@ export const FINDING_LABELS: Partial<Record<Finding, string>> = {
   diskFull: 'a disk is nearly full',
   shareHung: 'a share is not responding',
   shareFull: 'a share is nearly full',
+  siteDown: 'a site is down',
+  siteCertificate: 'a site’s certificate expires soon',
   memoryFull: 'a node has no memory left',
   memoryNearLimit: 'a service is close to its memory limit',
   outOfMemory: 'a service ran out of memory',

@@ -1,22 +1,23 @@
-// Lists every app domain with its certificate status. The checks run from this computer.
+// Lists the addresses of apps and other services with their certificate status.
 import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import { Link } from 'react-router'
-import { readAppAddress } from '../../../shared/apps/appAddress.ts'
-import type { SiteCheck } from '../../../shared/model/app.ts'
-import type { Service } from '../../../shared/model/service.ts'
+import type { App, SiteCheck } from '../../../shared/model/app.ts'
+import type { MonitoredSite } from '../../../shared/model/site.ts'
 import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useConnectionId } from '../../api/cluster.ts'
+import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
 import { siteQuery } from '../../api/queries.ts'
 import { formatAge } from '../../ui/format.ts'
 import { Panel } from '../../ui/Panel.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { useNow } from '../../ui/useNow.ts'
 import classes from './AppsPage.module.css'
+import { siteStatus } from '../sites/SiteList.tsx'
+import { useSites } from '../sites/useSites.ts'
+import { SiteLink } from './SiteLink.tsx'
 
-/** Only this many domains are checked automatically. The user can request more. */
 const BATCH_SIZE = 10
 
 function useSite(app: string, domain: string): SiteCheck | 'unknown' | undefined {
@@ -52,54 +53,49 @@ export function CertificateLine({ app, domain }: SiteProps) {
   )
 }
 
-export function AddressesPanel({ services }: { readonly services: readonly Service[] }) {
+export function AddressesPanel({ apps }: { readonly apps: readonly App[] }) {
   const [visibleCount, setShown] = useState(BATCH_SIZE)
-  const sites = services.flatMap(({ name, labels }) =>
-    (readAppAddress(name, labels)?.domains ?? []).map((domain) => ({ app: name, domain })),
-  )
+  const sites = useSites(useClusterSelect((state) => state.services))
   return (
     <Panel title="Addresses and certificates" count={sites.length} flush={sites.length > 0}>
       {sites.length === 0 ? (
         <p className={classes.faint}>No app has a domain yet. Apps without a domain use a published port.</p>
       ) : (
         <ul className={classes.list} aria-label="Addresses and certificates">
-          {sites.slice(0, visibleCount).map(({ app, domain }) => (
-            <SiteItem key={`${app} ${domain}`} app={app} domain={domain} />
+          {sites.slice(0, visibleCount).map((site) => (
+            <SiteItem
+              key={`${site.serviceId} ${site.url}`}
+              site={site}
+              isApp={apps.some(({ serviceId }) => serviceId === site.serviceId)}
+            />
           ))}
         </ul>
       )}
       {sites.length > visibleCount && (
         <Button variant="subtle" size="xs" fullWidth onClick={() => setShown(visibleCount + BATCH_SIZE)}>
-          Check {Math.min(BATCH_SIZE, sites.length - visibleCount)} more
+          Show {Math.min(BATCH_SIZE, sites.length - visibleCount)} more
         </Button>
       )}
     </Panel>
   )
 }
 
-function SiteItem({ app, domain }: SiteProps) {
+function SiteItem({ site, isApp }: { readonly site: MonitoredSite; readonly isApp: boolean }) {
   const connectionId = useConnectionId()
-  const site = useSite(app, domain)
-  const label = useCertificateLabel(site)
-  const status = statusOf(site)
+  const status = siteStatus(site)
+  const label = useCertificateLabel({ ...site, status: status === 'idle' ? 'warn' : status })
   return (
     <li>
       <StatusGlyph status={status} size={14} />
       <div>
-        <a href={`https://${domain}`} target="_blank" rel="noreferrer">
-          {domain}
-        </a>
+        {site.url !== '' && <SiteLink url={site.url} />}
         <div className={classes.second}>
-          <Link to={address.app(connectionId, app)} className="quiet">
-            {app}
+          <Link to={(isApp ? address.app : address.service)(connectionId, site.service)} className="quiet">
+            {site.service}
           </Link>
         </div>
       </div>
-      <span
-        className={classes.second}
-        data-status={status}
-        title={typeof site === 'object' ? site.hint : undefined}
-      >
+      <span className={classes.second} data-status={status} title={site.hint || undefined}>
         {label}
       </span>
     </li>

@@ -25,6 +25,7 @@ import { ReplicasPanel } from './ReplicasPanel.tsx'
 import { TrafficPanel } from './TrafficPanel.tsx'
 import { useAppBuilds, useLatestOperation } from './useApps.ts'
 import { VersionsPanel } from './VersionsPanel.tsx'
+import { FindingNotice } from '../actions/FindingNotice.tsx'
 
 export function AppPage() {
   const { app: name = '', tab } = useParams()
@@ -70,6 +71,7 @@ export function AppPage() {
   const isRouted = service.labels['traefik.enable'] === 'true'
   return (
     <DetailPage scrolls head={<AppHeader app={app} service={service} />}>
+      <FindingNotice kind="siteDown" id={service.id} />
       <div className={`${classes.columns} ${classes.overview}`}>
         <div className={classes.column}>
           <TrafficPanel app={app} />

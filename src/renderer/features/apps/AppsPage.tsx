@@ -69,7 +69,6 @@ export function AppsPage() {
   }, [apps, services, commits, builds, runningDeploys])
   const metrics = useThrottledMetrics()
   const columns = useMemo(() => appColumns(connection.id, metrics), [connection.id, metrics])
-  const appServices = useMemo(() => rows.map(({ service }) => service), [rows])
   const blocked = useBlocked()
   const createButton = (
     <DisabledReason reason={blocked}>
@@ -108,7 +107,7 @@ export function AppsPage() {
         <div className={classes.below}>
           <BuildsPanel apps={apps} builds={builds} running={runningDeploys} />
           <div className={classes.side}>
-            <AddressesPanel services={appServices} />
+            <AddressesPanel apps={apps} />
             <InfrastructurePanel apps={apps} commits={commits} />
           </div>
         </div>

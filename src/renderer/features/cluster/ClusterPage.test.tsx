@@ -27,6 +27,7 @@ it('shows every panel under its heading', async () => {
     'Exposure',
     'Managers',
     'Certificates',
+    'Site checks',
     'Backup',
     'Autolock',
     'Raft and scheduling',

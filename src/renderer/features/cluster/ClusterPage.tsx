@@ -22,6 +22,7 @@ import { ActionButton } from '../actions/ActionButton.tsx'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { ExposurePanel } from '../exposure/ExposurePanel.tsx'
+import { SiteChecksPanel } from '../sites/SiteChecksPanel.tsx'
 import { AutolockPanel } from './AutolockPanel.tsx'
 import { BackupPanel } from './BackupPanel.tsx'
 import { CertificatesPanel } from './CertificatesPanel.tsx'
@@ -85,6 +86,7 @@ export function ClusterPage() {
           <ExposurePanel />
           <ManagersPanel />
           {!failedToLoad && <CertificatesPanel {...panels} />}
+          <SiteChecksPanel />
         </div>
         <div className={classes.column}>
           <BackupPanel connectionId={id} />

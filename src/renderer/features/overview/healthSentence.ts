@@ -104,11 +104,12 @@ export const toneOf = ({ severity, kind }: HealthReason): Tone =>
 /** Labels for the problem counts that start the headline, such as `2 services down`, in display order. */
 const countLabels: readonly (readonly [
   HealthReason['kind'],
-  'service' | 'node' | 'manager' | 'file server',
+  'service' | 'node' | 'manager' | 'file server' | 'site outage',
   string,
 ])[] = [
   ['serviceDown', 'service', 'down'],
   ['crashLooping', 'service', 'crash looping'],
+  ['siteDown', 'site outage', ''],
   ['serviceDegraded', 'service', 'degraded'],
   ['updatePaused', 'service', 'paused'],
   ['nodeDown', 'node', 'down'],
@@ -138,7 +139,9 @@ function formatLead(
   if (reasons.some(({ kind }) => kind === 'quorumLost')) return 'No quorum'
   const counts = countLabels.flatMap(([kind, noun, word]) => {
     const count = reasons.filter((reason) => reason.kind === kind).length
-    return count === 0 ? [] : [`${formatPlural(count, noun)}${noun === 'service' ? scope : ''} ${word}`]
+    return count === 0
+      ? []
+      : [`${formatPlural(count, noun)}${noun === 'service' ? scope : ''} ${word}`.trimEnd()]
   })
   if (counts.length > MAX_KINDS) return formatPlural(reasons.length, 'problem')
   if (counts.length > 0) return counts.join(', ')
@@ -177,6 +180,7 @@ function addReason(segments: SentencePart[], reason: HealthReason): void {
 function causeOf({ kind, because }: HealthReason): string {
   if (because === null) return ''
   if (kind === 'shareHung' || kind === 'shareFull') return ` (${causeClause(because)})`
+  if (kind === 'siteDown' || kind === 'siteCertificate') return ` (${because})`
   if (kind === 'nodeDown' || kind === 'managerUnreachable') return ` (${because})`
   // Drop the restart count, which changes with every poll.
   const clause = causeClause(

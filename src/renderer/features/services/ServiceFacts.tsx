@@ -9,6 +9,8 @@ import { PortLinks } from './PortLinks.tsx'
 import { RestartCount } from './RestartCount.tsx'
 import { ServiceReplicas } from './ServiceReplicas.tsx'
 import { describeMode } from './serviceHelpers.ts'
+import { siteFacts } from '../sites/SiteList.tsx'
+import { useSites } from '../sites/useSites.ts'
 
 export interface ServiceFactsProps {
   readonly service: Service
@@ -18,6 +20,7 @@ export interface ServiceFactsProps {
 export function ServiceFacts({ service, connectionId }: ServiceFactsProps) {
   const { stack, ports, constraints } = service
   const isRolledBack = service.update.state === 'rollback_completed'
+  const sites = useSites([service])
   return (
     <FactStrip
       facts={[
@@ -49,6 +52,7 @@ export function ServiceFacts({ service, connectionId }: ServiceFactsProps) {
                 ),
               },
             ]),
+        ...siteFacts(sites),
         ...(ports.length === 0 ? [] : [{ label: 'Ports', value: <PortLinks services={[service]} /> }]),
         {
           label: isRolledBack ? 'Rolled back' : 'Updated',

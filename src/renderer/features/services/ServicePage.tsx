@@ -64,6 +64,8 @@ function Detail({ service, connectionId }: DetailProps) {
     <DetailPage head={<ServiceHeader service={service} connectionId={connectionId} />}>
       <ServiceFacts service={service} connectionId={connectionId} />
       <FindingNotice kind="dataLeft" id={service.id} />
+      <FindingNotice kind="siteDown" id={service.id} />
+      <FindingNotice kind="siteCertificate" id={service.id} />
       {service.ports.some(({ mode }) => mode === 'ingress') && <FindingNotice kind="meshMissing" id={null} />}
       <ServiceDiagnosis
         key={tab === 'tasks' ? 'whole' : 'folded'}

@@ -50,6 +50,8 @@ import { stackRows, type StackRow } from './stackRows.ts'
 import { stackStatus } from './stackStatus.ts'
 import classes from './StackPage.module.css'
 import { useStacksBlock } from '../people/useStackScope.ts'
+import { siteFacts } from '../sites/SiteList.tsx'
+import { useSites } from '../sites/useSites.ts'
 
 const idOf = (service: Service): string => service.id
 const nameOf = (service: Service): string => service.name
@@ -246,6 +248,7 @@ function DeployInProgressNotice({
 
 export function StackFacts({ stack, connectionId }: StackSectionProps) {
   const gitOrigin = useGitOrigin(connectionId, stack.name)
+  const sites = useSites(stack.services)
   return (
     <FactStrip
       facts={[
@@ -265,6 +268,7 @@ export function StackFacts({ stack, connectionId }: StackSectionProps) {
               </Link>
             ),
         },
+        ...siteFacts(sites),
         ...(stack.services.every(({ ports }) => ports.length === 0)
           ? []
           : [

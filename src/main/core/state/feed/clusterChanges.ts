@@ -53,6 +53,7 @@ export function diffStates(before: ClusterState, after: ClusterState): ClusterCh
     'pressures',
     'brokenRoutes',
     'shares',
+    'sites',
     'backups',
   ] as const
   if (Object.keys(fields).length === 0 && healthInputs.every((key) => before[key] === after[key])) return null

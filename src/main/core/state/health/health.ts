@@ -11,6 +11,7 @@ import type { ClusterState } from '../clusterState.ts'
 import { memoize } from '../../../../shared/util/memoize.ts'
 import { meshCause, meshRemedy, findNodesWithoutMesh } from './routingMesh.ts'
 import { shareFindings } from './shareFindings.ts'
+import { siteFindings } from './siteFindings.ts'
 import { describeExpiry, describePressure, type ResourcePressure } from './resourcePressure.ts'
 import { nonDatabasePorts } from '../../../../shared/databases/databasePorts.ts'
 
@@ -62,6 +63,7 @@ function computeHealth(state: ClusterState): ClusterHealth {
     ...checkRoutingMesh(state),
     ...checkBackups(state),
     ...checkServices(state.services, state.nodes),
+    ...siteFindings(state).map(finding),
   ]
   const bySeverity = (wanted: Finding['severity']): HealthReason[] =>
     findings.flatMap(({ severity, ...rest }) =>

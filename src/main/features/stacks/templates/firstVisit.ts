@@ -2,6 +2,7 @@
 import type { Service } from '../../../../shared/model/service.ts'
 import { UNCHECKED_FIRST_VISIT, type StackFirstVisit } from '../../../../shared/model/template.ts'
 import { portAddress } from '../../../../shared/network/portAddress.ts'
+import { findRoutes } from '../../../../shared/network/siteTargets.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import type { StoredRevision } from '../revisionTable.ts'
 import type { Origin, Template } from './template.ts'
@@ -44,7 +45,7 @@ export function describeFirstVisit(
   )
   return {
     ...(template?.firstVisitOf?.(origin) ?? UNCHECKED_FIRST_VISIT),
-    urls: [...services.flatMap(({ labels }) => findRoutedUrls(labels)), ...portUrls],
+    urls: [...services.flatMap((service) => findRoutes(service).map(({ url }) => url)), ...portUrls],
   }
 }
 
@@ -54,17 +55,3 @@ const findRunningNodes = ({ id }: Service, { tasks }: Pick<ClusterState, 'tasks'
       serviceId === id && phase === 'running' ? (nodeId ?? []) : [],
     ),
   )
-
-/** Returns a URL for each host and path in the service's Traefik rules. Uses HTTPS if a matching router has TLS. */
-function findRoutedUrls(labels: Readonly<Record<string, string>>): string[] {
-  const schemes = new Map<string, 'http' | 'https'>()
-  for (const [key, rule] of Object.entries(labels)) {
-    const router = /^(traefik\.http\.routers\.[^.]+)\.rule$/.exec(key)?.[1]
-    if (router === undefined) continue
-    const hasTls = Object.keys(labels).some((each) => each.startsWith(`${router}.tls`))
-    const path = /PathPrefix\(`(\/[^`]*)`\)/.exec(rule)?.[1] ?? ''
-    for (const [, host] of rule.matchAll(/Host\(`([\w.-]+)`\)/g))
-      if (schemes.get(`${host}${path}`) !== 'https') schemes.set(`${host}${path}`, hasTls ? 'https' : 'http')
-  }
-  return [...schemes].map(([address, scheme]) => `${scheme}://${address}`)
-}

@@ -3,6 +3,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
 import { probeSite } from './probeSite.ts'
+import { probeThroughSsh } from './probeThroughSsh.ts'
 
 const signal = new AbortController().signal
 const loopback = { resolve: async () => ({ address: '127.0.0.1', family: 4 }) }
@@ -12,7 +13,7 @@ async function startSite(status: number | null, body = ''): Promise<string> {
   const server = createServer((request, response) => {
     const isExpected =
       request.url === '/shop' && request.headers.host?.startsWith('shop.example.com:') === true
-    response.writeHead(isExpected ? (status ?? 500) : 400)
+    response.writeHead(isExpected ? (status ?? 500) : 400, { location: '/elsewhere' })
     response.end(body)
   }).listen(0, '127.0.0.1')
   await once(server, 'listening')
@@ -24,7 +25,7 @@ async function startSite(status: number | null, body = ''): Promise<string> {
 }
 
 test("requests the domain at its resolved address and recognizes Traefik's 404", async () => {
-  const response = { kind: 'answer', address: '127.0.0.1', certificate: null }
+  const response = { kind: 'answer', address: '127.0.0.1', certificate: null, responseMs: expect.any(Number) }
   expect(await probeSite(await startSite(200), loopback, signal)).toEqual({
     ...response,
     code: 200,
@@ -52,4 +53,26 @@ test('distinguishes a missing record, a DNS failure and a closed port', async ()
     kind: 'refused',
     address: '127.0.0.1',
   })
+})
+
+test('does not follow a redirect', async () => {
+  expect(await probeSite(await startSite(302), loopback, signal)).toMatchObject({ code: 302 })
+})
+
+test('validates the address that the name resolves to', async () => {
+  expect(await probeSite(await startSite(200), { ...loopback, blocksLoopback: true }, signal)).toEqual({
+    kind: 'blocked',
+  })
+})
+
+test('does not blame the site if the SSH server prohibits forwarding', async () => {
+  const probe = async (status: number | null, reason: number, message: string) => {
+    const fail = () =>
+      Promise.reject(new Error('failed', { cause: Object.assign(new Error(message), { reason }) }))
+    return (await probeThroughSsh({ shell: fail, connect: fail }, await startSite(status), loopback, signal))
+      .kind
+  }
+  expect(await probe(null, 1, 'open failed')).toBe('offline')
+  expect(await probe(200, 1, 'open failed')).toBe('answer')
+  expect(await probe(null, 2, 'Connection refused')).toBe('refused')
 })

@@ -1,9 +1,9 @@
-// Turns the result of probing an app's URL into a diagnosis and a suggested fix.
+// Turns the result of probing a URL into a diagnosis and a suggested fix.
 import { isIP } from 'node:net'
-import type { SiteCheck } from '../../../shared/model/app.ts'
-import { formatList } from '../../core/actions/consequence.ts'
+import type { SiteCheck } from '../../../../shared/model/app.ts'
+import { formatList } from '../../../core/actions/consequence.ts'
 import type { Certificate, ProbeResult } from './probeSite.ts'
-import type { Listener } from './healthCheck.ts'
+import type { Listener } from '../healthCheck.ts'
 
 export interface NodeAddress {
   readonly hostname: string
@@ -12,13 +12,17 @@ export interface NodeAddress {
 
 export interface Site {
   readonly app: string
-  /** The container port that the app is expected to listen on. */
-  readonly port: number
+  /** The container port that the app is expected to listen on. Null if unknown. */
+  readonly port: number | null
   readonly url: URL
+  /** Where the URL comes from. Omitted for an app's published port. */
+  readonly source?: 'route' | 'label' | undefined
+  /** An address at which the site has worked, such as that of a load balancer or CDN in front of the swarm. */
+  readonly workingAddress?: string | null
   /** Whether at least one task is running. */
   readonly isRunning: boolean
   readonly nodes: readonly NodeAddress[]
-  /** The Traefik service that routes the domain. Null if the URL uses a published port. */
+  /** The Traefik service that routes the domain. Null if there is none. */
   readonly proxy: {
     readonly name: string
     /** The nodes where Traefik accepts requests. Empty if it is not running. */
@@ -49,6 +53,12 @@ export const isGatewayError = (code: number): boolean => code === 502 || code ==
 const DAY_MS = 24 * 60 * 60_000
 /** By default, Traefik renews a 90-day certificate this long before it expires. */
 const RENEW_BEFORE_EXPIRY_MS = 30 * DAY_MS
+const WARN_BEFORE_EXPIRY_MS = 14 * DAY_MS
+
+/** A short-lived certificate is always close to its expiry, so it counts only in the last sixth of its lifetime. */
+const expiresSoon = ({ validFrom, validTo }: Certificate, now: number): boolean =>
+  validTo.getTime() - now <
+  Math.min(WARN_BEFORE_EXPIRY_MS, (validTo.getTime() - (validFrom?.getTime() ?? 0)) / 6)
 
 export function diagnoseSite(
   probe: ProbeResult,
@@ -60,10 +70,11 @@ export function diagnoseSite(
   const { hostname } = url
   const result = (
     status: SiteCheck['status'],
+    cause: SiteCheck['cause'],
     text: string,
     hint = '',
     extra: Partial<SiteCheck> = {},
-  ): SiteCheck => ({ status, text, hint, record: null, certificate: null, ...extra })
+  ): SiteCheck => ({ status, ...(cause && { cause }), text, hint, record: null, certificate: null, ...extra })
   const [target] = proxy?.nodes ?? []
   const record =
     target === undefined ? null : `${hostname} ${isIP(target.address) === 6 ? 'AAAA' : 'A'} ${target.address}`
@@ -71,11 +82,24 @@ export function diagnoseSite(
     target !== undefined && isPrivate(target.address)
       ? ` ${target.address} is private, so use the public address that forwards to it.`
       : ''
+  if (probe.kind === 'blocked')
+    return result(
+      'warn',
+      undefined,
+      'Address not allowed',
+      `${hostname} points to a link-local, loopback or reserved address.`,
+    )
   if (proxy !== null && proxy.nodes.length === 0)
-    return result('bad', `${proxy.name} is not running`, 'Nothing is serving this domain.')
+    return result(
+      'bad',
+      'proxy',
+      `${proxy.name} is not running`,
+      `Start ${proxy.name}. No domain works without the proxy.`,
+    )
   if (probe.kind === 'noRecord')
     return result(
       'bad',
+      'dns',
       'No DNS record',
       `Create a DNS record that points to ${target?.hostname ?? 'the swarm'}.${privateAddressHint}`,
       {
@@ -85,36 +109,78 @@ export function diagnoseSite(
   if (probe.kind === 'dns')
     return result(
       'warn',
+      undefined,
       'DNS is unavailable',
       `DNS lookups are failing on this computer, so Swarmdeck cannot check ${hostname}.`,
+    )
+  if (probe.kind === 'offline')
+    return result(
+      'warn',
+      undefined,
+      'Not checked',
+      `This computer has no route to ${hostname}, or the SSH server does not allow TCP forwarding.`,
     )
 
   const { address } = probe
   const port = url.port || (url.protocol === 'https:' ? '443' : '80')
   const node = nodes.find((each) => each.address === address)
   const destination = node?.hostname ?? address
-  const isOtherAddress = proxy !== null && !proxy.nodes.some((proxyNode) => proxyNode.address === address)
+  const isOtherAddress =
+    proxy !== null &&
+    address !== site.workingAddress &&
+    !proxy.nodes.some((proxyNode) => proxyNode.address === address)
   const wrongDnsResult = (): SiteCheck =>
     result(
       'bad',
+      'dns',
       node === undefined ? 'DNS points elsewhere' : `DNS points to ${node.hostname}`,
       `${hostname} points to ${address}${node === undefined ? ', which is not a node in this swarm' : ''}; ${proxy?.name ?? ''} runs on ${formatList((proxy?.nodes ?? []).map((proxyNode) => proxyNode.hostname))}.${privateAddressHint}`,
       { record },
     )
   if (probe.kind !== 'answer') {
     if (isOtherAddress) return wrongDnsResult()
-    if (proxy === null && !site.isRunning)
-      return result('warn', 'No running tasks', `This address responds once ${site.app} has a running task.`)
-    if (proxy === null && probe.kind === 'refused')
-      return result('bad', ...explainRefusal(site, diagnostics, destination))
+    if (probe.kind === 'handshake')
+      return result(
+        'bad',
+        'certificate',
+        'TLS handshake failed',
+        `Check that port ${port} serves HTTPS and has a certificate for ${hostname}.`,
+      )
+    if (proxy === null && site.source === 'route')
+      return result(
+        'bad',
+        'proxy',
+        `No response on port ${port}`,
+        'The service has a Traefik route, but this swarm has no Traefik service. Set up Traefik on the Apps page.',
+      )
+    if (probe.kind === 'stalled')
+      return result(
+        'bad',
+        'service',
+        'The request timed out',
+        `${destination} accepted the connection, but ${site.app} did not respond. Check its logs.`,
+      )
+    const isPublishedPort = proxy === null && site.source === undefined
+    const listener = proxy === null ? 'service' : 'proxy'
+    if (isPublishedPort && !site.isRunning)
+      return result(
+        'warn',
+        'service',
+        'No running tasks',
+        `This address responds once ${site.app} has a running task.`,
+      )
+    if (isPublishedPort && probe.kind === 'refused')
+      return result('bad', 'service', ...explainRefusal(site, diagnostics, destination))
     if (probe.kind === 'refused')
       return result(
         'bad',
+        listener,
         `Nothing listens on port ${port}`,
-        `${destination} refused the connection. ${proxy?.name ?? ''} may still be starting, or may publish other ports.`,
+        `${destination} refused the connection. ${proxy?.name ?? site.app} may still be starting, or may publish other ports.`,
       )
     return result(
       'bad',
+      listener,
       `No response on port ${port}`,
       `${destination} ${probe.kind === 'silent' ? 'is not responding' : 'is unreachable'}. Check whether a firewall blocks the port.`,
     )
@@ -137,30 +203,62 @@ export function diagnoseSite(
             (proxy?.staging === true && !servedCertificate.trusted),
           validTo: servedCertificate.validTo.toISOString(),
           renewsAt: new Date(servedCertificate.validTo.getTime() - RENEW_BEFORE_EXPIRY_MS).toISOString(),
+          ...(expiresSoon(servedCertificate, now) && { expiresSoon: true }),
         }
   const extra = { certificate }
-  if (isGatewayError(code))
-    return result('bad', ...explainNoResponse(site, diagnostics.listeners, `Traefik returned ${code}`), extra)
-  if (code === 503)
+  if (isGatewayError(code) && site.port !== null)
     return result(
       'bad',
+      'service',
+      ...explainNoResponse(site, diagnostics.listeners, `Traefik returned ${code}`),
+      extra,
+    )
+  if (!site.isRunning && (code === 503 || isPlain404))
+    return result(
+      'bad',
+      'service',
       'No healthy tasks',
       'No task is running, or none has passed its health check yet.',
       extra,
     )
-  if (code >= 500) return result('bad', `Responds with ${code}`, 'Check the app’s logs.', extra)
+  if (code >= 500)
+    return result('bad', 'service', `Responds with ${code}`, `Check the logs of ${site.app}.`, extra)
   if (isPlain404 && proxy?.isTooOld === true)
     return result(
       'bad',
+      'proxy',
       'Traefik is too old',
       `Docker Engine 29 rejects this Traefik version, so Traefik cannot discover services. Update ${proxy.name} to 3.6.1 or newer.`,
       extra,
     )
   if (isPlain404 && proxy !== null && diagnostics.traefikError !== null)
-    return result('bad', 'Traefik rejected the route', diagnostics.traefikError, extra)
+    return result('bad', 'route', 'Traefik rejected the route', diagnostics.traefikError, extra)
+  // Go servers send the same 404 as Traefik, so it is a failure only if the URL has worked before.
+  if (isPlain404 && proxy !== null && site.workingAddress)
+    return result(
+      'bad',
+      'route',
+      'Traefik has no route',
+      `Check the Traefik labels of ${site.app} and the logs of ${proxy.name}.`,
+      extra,
+    )
+  if (certificate?.expiresSoon === true) {
+    const hint =
+      diagnostics.traefikError ?? 'Renew the certificate. If Traefik manages it, check Traefik’s logs.'
+    return Date.parse(certificate.validTo) < now
+      ? result('bad', 'certificate', 'Certificate expired', hint, extra)
+      : result(
+          'warn',
+          'certificate',
+          `Certificate expires on ${certificate.validTo.slice(0, 10)}`,
+          hint,
+          extra,
+        )
+  }
   if (isPlain404 && proxy !== null)
     return result(
       'warn',
+      'route',
       'Traefik has no route yet',
       'Traefik picks up new labels within 15 seconds. If this persists, the 404 comes from the app.',
       extra,
@@ -168,28 +266,29 @@ export function diagnoseSite(
   if (servedCertificate !== null && isDefaultCertificate(servedCertificate))
     return result(
       'warn',
+      'certificate',
       NO_CERTIFICATE_TEXT,
       diagnostics.traefikError ??
         'Let’s Encrypt must reach this domain on port 80 from the internet. Issuing the certificate takes about a minute.',
     )
   if (certificate !== null && servedCertificate?.trusted === false) {
-    if (servedCertificate.validTo.getTime() < now)
-      return result('bad', 'Certificate expired', diagnostics.traefikError ?? 'Check Traefik’s logs.', extra)
     return certificate.staging
       ? result(
           'warn',
+          'certificate',
           'Staging certificate',
           'Browsers do not trust staging certificates. Turn off staging in Traefik’s settings.',
           extra,
         )
       : result(
           'warn',
+          'certificate',
           'Certificate not trusted',
           `The certificate was issued by ${certificate.issuer}.`,
           extra,
         )
   }
-  return result('ok', code === 401 ? 'Asks for a password' : `Responds with ${code}`, '', extra)
+  return result('ok', undefined, code === 401 ? 'Asks for a password' : `Responds with ${code}`, '', extra)
 }
 
 type Reason = [text: string, hint: string]

@@ -1,0 +1,51 @@
+// Withholds the success of a deploy until the websites that worked before it have been checked again.
+import type { StepStatus } from './acceptedAction.ts'
+
+export interface SiteVerdict {
+  readonly state: 'converged' | 'failed' | 'rolledBack' | 'stopped'
+  readonly detail: string
+}
+
+/** Call after the deploy has converged. Yields progress messages. */
+export type SiteGuard = (signal: AbortSignal) => AsyncGenerator<string, SiteVerdict>
+
+export interface GuardedDeploy {
+  /** IDs or names of the services whose sites are checked. */
+  readonly services: readonly string[]
+  /** IDs of those services that the deploy does not update. They are never rolled back. */
+  readonly unchanged?: readonly string[]
+  /** An automatic deploy is rolled back if it breaks a site. A deploy by a rule is always automatic. */
+  readonly isAutomatic?: boolean | undefined
+}
+
+/** Runs the guard, and converts its progress messages with `toUpdate`. */
+export async function* runSiteGuard<Update>(
+  guard: SiteGuard,
+  toUpdate: (detail: string) => Update,
+  signal: AbortSignal,
+): AsyncGenerator<Update, SiteVerdict> {
+  const messages = guard(signal)
+  for (;;) {
+    const next = await messages.next()
+    if (next.done === true) return next.value
+    yield toUpdate(next.value)
+  }
+}
+
+export async function* withSiteGuard<Status extends Pick<StepStatus, 'state' | 'detail' | 'log'>>(
+  updates: AsyncIterable<Status>,
+  guard: SiteGuard | undefined,
+  signal: AbortSignal,
+): AsyncGenerator<Status> {
+  for await (const status of updates) {
+    if (status.state !== 'converged' || guard === undefined) {
+      yield status
+      continue
+    }
+    const toUpdate = (detail: string): Status => ({ ...status, state: 'running', detail, log: [detail] })
+    const verdict = yield* runSiteGuard(guard, toUpdate, signal)
+    yield verdict.state === 'converged'
+      ? { ...status, log: [verdict.detail, ...status.log] }
+      : { ...status, ...verdict, log: [verdict.detail] }
+  }
+}

@@ -1,0 +1,67 @@
+// Reports websites that are down or whose certificate is expiring. Each service gets one finding of each kind, and
+// a failed proxy gets one finding for all of its sites.
+import type { HealthReason } from '../../../../shared/model/cluster.ts'
+import type { MonitoredSite } from '../../../../shared/model/site.ts'
+import type { ClusterState } from '../clusterState.ts'
+import { listNames } from './shareFindings.ts'
+
+type SiteFinding = Omit<HealthReason, 'evidence' | 'action'>
+
+const CAUSE_LABELS = {
+  dns: 'DNS',
+  proxy: 'Proxy',
+  route: 'Route',
+  certificate: 'Certificate',
+  service: 'Service',
+}
+
+export function siteFindings({
+  sites = [],
+  services,
+}: Pick<ClusterState, 'sites' | 'services'>): SiteFinding[] {
+  const current = sites.filter(({ serviceId }) => services.has(serviceId))
+  const report = (
+    affected: readonly MonitoredSite[],
+    findOwner: (site: MonitoredSite) => string,
+    describe: (first: MonitoredSite, names: string, count: number) => Omit<SiteFinding, 'link'>,
+  ): SiteFinding[] =>
+    [...Map.groupBy(affected, findOwner)].flatMap(([id, group]) => {
+      const names = [...new Set(group.map(({ url }) => url.replace(/^https?:\/\//, '')))]
+      const link = { kind: 'service' as const, id, name: services.get(id)?.name ?? id }
+      return group[0] === undefined ? [] : { ...describe(group[0], listNames(names), names.length), link }
+    })
+  return [
+    ...report(
+      current.filter(({ state }) => state === 'down'),
+      ({ cause, proxyId, serviceId }) =>
+        cause === 'proxy' && proxyId !== null && services.has(proxyId) ? proxyId : serviceId,
+      ({ cause = 'service', text, hint, record }, names, count) => ({
+        severity: 'critical',
+        kind: 'siteDown',
+        cause,
+        text: count === 1 ? `the site ${names} is down` : `the sites ${names} are down`,
+        because: `${CAUSE_LABELS[cause]}: ${text}`,
+        remedy: record === null ? hint : `${hint} DNS record: ${record}`,
+      }),
+    ),
+    ...report(
+      current.filter(({ state, certificate }) => state === 'up' && certificate?.expiresSoon === true),
+      ({ serviceId }) => serviceId,
+      ({ text, hint }, names) => ({
+        severity: 'degraded',
+        kind: 'siteCertificate',
+        cause: 'certificate',
+        text: `the certificate of ${names} expires soon`,
+        because: text,
+        remedy: hint,
+      }),
+    ),
+  ]
+}
+
+/** Whether it is too early to call a service's sites recovered: they are unchecked, or down for another reason. */
+export const isSiteRecoveryUnknown = ({ sites }: Pick<ClusterState, 'sites'>, id: string): boolean =>
+  sites?.some(
+    ({ serviceId, proxyId, state }) =>
+      (state === 'pending' && (serviceId === id || proxyId === id)) || (state === 'down' && serviceId === id),
+  ) ?? true

@@ -1,0 +1,205 @@
+// Requests a service's URL and, if the site does not respond, diagnoses why.
+import { stripVTControlCharacters } from 'node:util'
+import { readAppAddress, routerLabelPrefix } from '../../../../shared/apps/appAddress.ts'
+import { AppError } from '../../../../shared/errors.ts'
+import type { App, SiteCheck } from '../../../../shared/model/app.ts'
+import { isTooOldFor, readProxySettings } from '../../../../shared/apps/proxyService.ts'
+import { memoize } from '../../../../shared/util/memoize.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import type { Host } from '../../../core/hosts/host.ts'
+import type { ClusterState } from '../../../core/state/clusterState.ts'
+import { readLogs } from '../../../core/logs/logs.ts'
+import { isWorking, type ProbeResult } from './probeSite.ts'
+import { portKey } from '../../../core/proxy/proxy.ts'
+import { isGatewayError, noDiagnostics, diagnoseSite, type Diagnostics, type Site } from './diagnoseSite.ts'
+import { readListeners } from '../watchPort.ts'
+import { findProxyOf, type ServiceSite } from './listSites.ts'
+
+export interface CheckTools {
+  readonly engine: (signal: AbortSignal) => Promise<Engine>
+  readonly host: (nodeId: string, signal: AbortSignal) => Promise<Host>
+  /** @param at connects to this address instead of resolving the hostname */
+  readonly probe: (site: ServiceSite, signal: AbortSignal, at?: string) => Promise<ProbeResult>
+}
+
+export interface SiteHistory {
+  /** The IP address at which the site last worked. */
+  readonly workingAddress: string | null
+}
+
+export interface SiteResult {
+  readonly probe: ProbeResult
+  readonly check: SiteCheck
+}
+
+interface CheckedSite extends ServiceSite {
+  /** The container port, if the site is an app. */
+  readonly appPort?: number
+}
+
+const DIAGNOSTICS_TIMEOUT_MS = 10_000
+
+/** @param history set for a background check, which does not investigate a site that works */
+export async function checkSite(
+  target: CheckedSite,
+  state: ClusterState,
+  tools: CheckTools,
+  signal: AbortSignal,
+  history?: SiteHistory,
+): Promise<SiteResult> {
+  const probe = await tools.probe(target, signal)
+  const response = probe.kind === 'answer' ? probe : null
+  const works = history !== undefined && isWorking(probe)
+  // If the site works while this Traefik is stopped, another proxy serves it.
+  const proxy = works && target.proxy?.running === 0 ? undefined : target.proxy
+  const site = {
+    ...describeSite({ ...target, proxy }, state),
+    workingAddress: (works ? response?.address : history?.workingAddress) ?? null,
+  }
+  const limit = AbortSignal.any([signal, AbortSignal.timeout(DIAGNOSTICS_TIMEOUT_MS)])
+  const found = works ? noDiagnostics : await collectDiagnostics(probe, site, target, state, tools, limit)
+  signal.throwIfAborted()
+  // A CDN serves its own trusted certificate, which is no reason for an alert about DNS.
+  const mayBeCdn = history !== undefined && response?.certificate?.trusted === true
+  const check = diagnoseSite(
+    probe,
+    site,
+    mayBeCdn ? { ...found, matchesOurCertificate: null } : found,
+    Date.now(),
+  )
+  return {
+    probe,
+    check: { ...check, ...(response && { code: response.code, responseMs: response.responseMs }) },
+  }
+}
+
+/**
+ * Throws `engine.notFound` if the app has no such address.
+ * @param domain one of the app's domains; defaults to its first address
+ */
+export function findAppSite(app: App, domain: string | undefined, { services }: ClusterState): CheckedSite {
+  const service = services.get(app.serviceId)
+  const domains = readAppAddress(app.name, service?.labels ?? {})?.domains ?? []
+  if (service === undefined || app.url === null || (domain !== undefined && !domains.includes(domain)))
+    throw new AppError('engine.notFound', `${app.name} has no address ${domain ?? ''}`.trimEnd())
+  const url = new URL(app.url)
+  if (domain !== undefined) url.hostname = domain
+  const isRouted = service.labels['traefik.enable'] === 'true'
+  const proxy = isRouted ? findProxyOf(service, services) : undefined
+  return { url: url.href, query: '', router: isRouted ? app.name : null, service, proxy, appPort: app.port }
+}
+
+function describeSite(
+  { url, router, service, proxy: traefik, appPort }: CheckedSite,
+  { nodes, tasks }: ClusterState,
+): Site {
+  const all = [...nodes.values()]
+  const traefikNodeIds = findRunningNodes(tasks, traefik?.id)
+  // The tasks of a large swarm may not be loaded, and Traefik may then be on any node.
+  const isOnAnyNode =
+    traefik !== undefined &&
+    traefik.running > 0 &&
+    (traefikNodeIds.size === 0 || traefik.ports.some(({ mode }) => mode === 'ingress'))
+  const port =
+    router === null
+      ? undefined
+      : service.labels[portKey(service.labels[`${routerLabelPrefix(router)}.service`] ?? router)]
+  return {
+    app: service.name,
+    port: Number(port ?? appPort) || null,
+    url: new URL(url),
+    source: router !== null ? 'route' : appPort === undefined ? 'label' : undefined,
+    isRunning: service.running > 0,
+    nodes: all,
+    proxy:
+      traefik === undefined
+        ? null
+        : {
+            name: traefik.name,
+            nodes: all.filter(({ id, state }) => (isOnAnyNode ? state === 'ready' : traefikNodeIds.has(id))),
+            staging: readProxySettings(traefik.labels)?.staging ?? false,
+            isTooOld: all.some(
+              ({ id, engineVersion }) => traefikNodeIds.has(id) && isTooOldFor(engineVersion, traefik.image),
+            ),
+          },
+  }
+}
+
+const findRunningNodes = memoize(
+  (tasks: ClusterState['tasks'], id: string | undefined) =>
+    new Set(
+      [...tasks.values()]
+        .filter(({ serviceId, phase }) => serviceId === id && phase === 'running')
+        .map(({ nodeId }) => nodeId),
+    ),
+)
+
+/** Runs only the checks needed to explain the probe result. A check that fails yields null. */
+async function collectDiagnostics(
+  probe: ProbeResult,
+  { url, proxy, source, workingAddress }: Site,
+  target: ServiceSite,
+  state: ClusterState,
+  tools: CheckTools,
+  signal: AbortSignal,
+): Promise<Diagnostics> {
+  const tryOrNull = <T>(find: () => Promise<T>): Promise<T | null> => find().catch(() => null)
+  const listeners = async () => {
+    const task = [...state.tasks.values()].find(
+      ({ serviceId, phase }) => serviceId === target.service.id && phase === 'running',
+    )
+    if (!task?.nodeId || !task.containerId) return null
+    return readListeners(await tools.host(task.nodeId, signal), task.containerId, signal)
+  }
+  if (probe.kind === 'refused' && source === undefined)
+    return { ...noDiagnostics, listeners: await tryOrNull(listeners) }
+  if (probe.kind !== 'answer' || proxy === null) return noDiagnostics
+  const { code, certificate, isPlain404, address } = probe
+  const [traefikNode] = proxy.nodes
+  const isOtherAddress = address !== workingAddress && !proxy.nodes.some((each) => each.address === address)
+  const matchesTraefikCertificate = async (): Promise<boolean | null> => {
+    if (!isOtherAddress || certificate === null || traefikNode === undefined) return null
+    const direct = await tools.probe(target, signal, traefikNode.address)
+    return direct.kind === 'answer' ? direct.certificate?.fingerprint === certificate.fingerprint : null
+  }
+  const traefikError = async (): Promise<string | null> => {
+    const { proxy: traefik, router } = target
+    const isUnexplained = isPlain404 || (certificate !== null && !certificate.trusted)
+    if (!isUnexplained || traefik === undefined) return null
+    const keywords = isPlain404 ? [`${router}@swarm`, `routerName=${router}`] : [url.hostname]
+    return findTraefikError(tools.engine, traefik.id, keywords, signal)
+  }
+  return {
+    matchesOurCertificate: await tryOrNull(matchesTraefikCertificate),
+    listeners: isGatewayError(code) ? await tryOrNull(listeners) : null,
+    traefikError: await tryOrNull(traefikError),
+  }
+}
+
+/** Finds the last error in Traefik's log that mentions one of the keywords. */
+async function findTraefikError(
+  engine: CheckTools['engine'],
+  id: string,
+  keywords: readonly string[],
+  signal: AbortSignal,
+): Promise<string | null> {
+  const query = { target: { kind: 'service' as const, id }, follow: false, tail: 500, since: '24h' }
+  let last: string | null = null
+  for await (const item of readLogs(engine, query, signal))
+    if (item.kind === 'lines')
+      for (const { text } of item.lines)
+        if (keywords.some((word) => text.includes(word))) last = parseTraefikError(text) ?? last
+  return last
+}
+
+/** Example: `ERR Unable to … error="…: acme: error: 400 :: urn:ietf:params:acme:error:dns :: no such name" …` */
+export function parseTraefikError(rawLine: string): string | null {
+  const line = stripVTControlCharacters(rawLine)
+  if (!/\bERR\b|level"?[=:]"?error/.test(line)) return null
+  const text = /\berror"?[=:]"((?:[^"\\]|\\.)*)"/.exec(line)?.[1] ?? line.replace(/^.*?\bERR\b\s*/, '')
+  const plain = text.replaceAll('\\n', ' ').replaceAll('\\"', '"')
+  const acme = /acme: error: \d+ :: (?:[A-Z]+ :: \S+ :: )?urn:ietf:params:acme:error:\w+ :: (.*?)\]?$/.exec(
+    plain,
+  )
+  return acme === null ? `Traefik: ${plain}` : `Let’s Encrypt: ${acme[1] ?? plain}`
+}

@@ -1,0 +1,30 @@
+// Chooses how a cluster's sites are reached: directly, through SSH or, for the demo, not at all.
+import { probeDemoSite } from '../../../../demo/apps.ts'
+import type { Core } from '../../../core/core.ts'
+import { resolveSshRoute } from '../../../core/ssh/sshRoute.ts'
+import type { CheckTools } from './checkSite.ts'
+import { probeSite } from './probeSite.ts'
+import { probeThroughSsh } from './probeThroughSsh.ts'
+
+export function createCheckTools({ deps, clusters, nodeLinks, transportDeps }: Core, id: string): CheckTools {
+  const isBehindBastion = async (): Promise<boolean> => {
+    const { endpoint } = clusters.connection(id)
+    if (endpoint.kind !== 'ssh') return false
+    const route = await resolveSshRoute(endpoint, transportDeps)
+    return route.length > 1 || route.some(({ proxyCommand }) => proxyCommand !== null)
+  }
+  let usesSsh: Promise<boolean> | undefined
+  return {
+    engine: (signal) => clusters.engine(id, signal),
+    host: (nodeId, signal) => nodeLinks.hostUnlessRefused(id, nodeId, signal),
+    probe: async (site, signal, at) => {
+      const { demo, endpoint } = clusters.connection(id)
+      if (demo) return probeDemoSite(site, clusters.snapshot(id)?.info?.nodeAddress ?? '')
+      const url = site.url + site.query
+      const options = { resolve: deps.siteChecks?.resolve, at, blocksLoopback: endpoint.kind !== 'local' }
+      return (await (usesSsh ??= isBehindBastion()))
+        ? probeThroughSsh(await nodeLinks.connectedHost(id, signal), url, options, signal)
+        : probeSite(url, options, signal)
+    },
+  }
+}

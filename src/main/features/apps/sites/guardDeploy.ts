@@ -1,0 +1,96 @@
+// Fails a deploy that turns a working site into server errors.
+import { errorMessage } from '../../../../shared/util/errorMessage.ts'
+import { pause } from '../../../../shared/util/pause.ts'
+import { formatList } from '../../../core/actions/consequence.ts'
+import type { SiteGuard, SiteVerdict } from '../../../core/actions/siteGuard.ts'
+import type { ListedSite } from './listSites.ts'
+
+const MAX_SITES = 20
+const POLL_INTERVAL_MS = 2000
+const ERROR_GRACE_MS = 30_000
+/** A service without a health check counts as running while it still starts, and its proxy responds with 502 to 504. */
+const STARTUP_GRACE_MS = 120_000
+const ERRORS_TO_CONFIRM = 3
+
+/** Returns the names of the services that it rolled back. */
+export type RollBack = (signal: AbortSignal) => Promise<string[]>
+
+export interface DeployGuardDeps {
+  /** The current sites of the deployed services. */
+  readonly sites: () => readonly ListedSite[]
+  /** Returns null if the site did not respond. */
+  readonly readStatus: (site: ListedSite, signal: AbortSignal) => Promise<number | null>
+  /** Called before the deploy. Null for a manual deploy. */
+  readonly prepareRollback: (() => Promise<RollBack>) | null
+}
+
+const isOk = (code: number | null): boolean => code !== null && code < 500
+const isServerError = (code: number | null): code is number => code !== null && code >= 500
+
+/** Call before the deploy changes anything. Returns undefined if no site works. */
+export async function guardDeploy(
+  deps: DeployGuardDeps,
+  signal: AbortSignal,
+): Promise<SiteGuard | undefined> {
+  const sites = deps.sites().slice(0, MAX_SITES)
+  const codes = await Promise.all(sites.map((site) => deps.readStatus(site, signal)))
+  const working = sites.filter((_, index) => isOk(codes[index] ?? null))
+  if (working.length === 0) return undefined
+  const rollBack = await deps.prepareRollback?.()
+  const urlsOf = (group: readonly ListedSite[]): string => formatList(group.map(({ url }) => url))
+
+  return async function* (stop): AsyncGenerator<string, SiteVerdict> {
+    yield `Checking ${urlsOf(working)}`
+    const results = await Promise.all(
+      working.map(async (site) => ({ ...site, code: await waitForSite(site, deps, stop) })),
+    )
+    if (stop.aborted)
+      return { state: 'stopped', detail: 'Deployed, but stopped before the sites were checked' }
+    const broken = results.find(({ code }) => isServerError(code))
+    if (broken === undefined) {
+      const unverified = results.filter(({ code }) => code === null)
+      const detail =
+        unverified.length > 0 ? `Could not verify ${urlsOf(unverified)}` : 'The site check passed'
+      return { state: 'converged', detail }
+    }
+    const problem = `${broken.url} worked before the deploy, but responded with ${broken.code} after it`
+    if (rollBack === undefined) return { state: 'failed', detail: `${problem}. Check the logs, or roll back` }
+    yield `${problem}. Rolling back`
+    try {
+      const names = formatList(await rollBack(stop))
+      const outcome = isOk(await waitForSite(broken, deps, stop))
+        ? 'and the site works again'
+        : 'but the site has not recovered'
+      return { state: 'rolledBack', detail: `${problem}. Rolled back ${names}, ${outcome}` }
+    } catch (error) {
+      const reason = errorMessage(error).replace(/\.$/, '')
+      return { state: 'failed', detail: `${problem}. The automatic rollback did not complete: ${reason}` }
+    }
+  }
+}
+
+/** Returns the status that the site settles on, or null if there is no clear result. */
+async function waitForSite(
+  site: ListedSite,
+  deps: DeployGuardDeps,
+  signal: AbortSignal,
+): Promise<number | null> {
+  const startedAt = Date.now()
+  let successes = 0
+  let errors = 0
+  // The deploy may have removed the route, stopped the service or turned off its checks.
+  while (!signal.aborted && deps.sites().some(({ key }) => key === site.key)) {
+    const code = await deps.readStatus(site, signal)
+    successes = isOk(code) ? successes + 1 : 0
+    errors = isServerError(code) ? errors + 1 : 0
+    // The first response may still come from an old task.
+    if (successes === 2) return code
+    const elapsedMs = Date.now() - startedAt
+    const isStarting = code !== null && code >= 502 && code <= 504
+    const isOverdue = elapsedMs >= (isStarting ? STARTUP_GRACE_MS : ERROR_GRACE_MS)
+    if (isOverdue && (code === null || errors >= ERRORS_TO_CONFIRM)) return code
+    if (elapsedMs >= STARTUP_GRACE_MS + ERROR_GRACE_MS) break
+    await pause(POLL_INTERVAL_MS, signal)
+  }
+  return null
+}

@@ -1,0 +1,105 @@
+import { expect, test } from 'vitest'
+import { sampleNode, sampleService, sampleState } from '../../../../testing/state/samples.ts'
+import { isSiteRecoveryUnknown, siteFindings } from '../../../core/state/health/siteFindings.ts'
+import { checkSite } from './checkSite.ts'
+import { listSites } from './listSites.ts'
+import type { ProbeResult } from './probeSite.ts'
+import { SiteMonitor } from './siteMonitor.ts'
+
+const { signal } = new AbortController()
+/** Not a node's address, as with a load balancer. */
+const address = '203.0.113.9'
+const ok = { kind: 'answer', address, code: 200, isPlain404: false, certificate: null } as const
+const unavailable = () => Promise.reject(new Error('unavailable'))
+
+function withCertificate(ageDays: number, daysLeft: number): ProbeResult {
+  const inDays = (days: number) => new Date(Date.now() + days * 86_400_000)
+  const names = { trusted: true, subject: 'a.test', issuer: 'CA', fingerprint: '' }
+  return { ...ok, certificate: { ...names, validFrom: inDays(-ageDays), validTo: inDays(daysLeft) } }
+}
+
+function startMonitor() {
+  const state = sampleState({
+    nodes: [sampleNode({})],
+    services: [
+      sampleService({ id: 'web', labels: { 'traefik.http.routers.web.rule': 'Host(`a.test`)' } }),
+      sampleService({ id: 'edge', image: 'traefik:v3.7' }),
+    ],
+  })
+  const sites = listSites(state.services)
+  let response: ProbeResult = ok
+  let now = 0
+  const network = { isOnline: true, requests: 0 }
+  const probe = async () => {
+    network.requests += 1
+    return response
+  }
+  const monitor = new SiteMonitor({
+    intervalMs: 60_000,
+    isReachable: async () => network.isOnline,
+    check: (site, history) =>
+      checkSite(site, state, { probe, engine: unavailable, host: unavailable }, signal, history),
+  })
+  const read = () => ({ ...state, sites: sites.map((site) => monitor.describe(site)) })
+  const respond = async (result: ProbeResult, seconds = 120) => {
+    response = result
+    for (const end = now + seconds * 1000; now < end; now += 5000) await monitor.poll(sites, signal, now)
+    return siteFindings(read()).map(({ kind, cause, link }) => `${kind} ${cause} ${link?.id}`)
+  }
+  return { network, read, respond }
+}
+
+test('checks once a minute, and reports a failure after 30 more seconds', async () => {
+  const { respond, network } = startMonitor()
+  await respond(ok, 120)
+  expect(network.requests).toBe(2)
+  expect(await respond({ ...ok, code: 500 }, 30)).toEqual([])
+  expect(await respond({ ...ok, code: 500 }, 5)).toEqual(['siteDown service web'])
+  expect(await respond(ok, 60)).toEqual([])
+})
+
+test.each<[ProbeResult, ...string[]]>([
+  [{ kind: 'noRecord' }, 'siteDown dns web'],
+  [{ kind: 'silent', address: '203.0.113.10' }, 'siteDown dns web'],
+  [{ kind: 'refused', address }, 'siteDown proxy edge'],
+  [{ kind: 'stalled', address }, 'siteDown service web'],
+  [{ ...ok, code: 404, isPlain404: true }, 'siteDown route web'],
+  [withCertificate(91, -1), 'siteDown certificate web'],
+  [withCertificate(80, 10), 'siteCertificate certificate web'],
+  [withCertificate(3, 3)],
+  [{ ...ok, code: 401 }],
+  [{ kind: 'dns' }],
+  [{ kind: 'offline' }],
+])('names the cause of result %#', async (result, ...findings) => {
+  const { respond } = startMonitor()
+  await respond(ok)
+  expect(await respond(result)).toEqual(findings)
+})
+
+test('reports neither a failure nor a recovery while Swarmdeck is offline', async () => {
+  const { respond, network, read } = startMonitor()
+  await respond(ok)
+  expect(isSiteRecoveryUnknown(read(), 'web')).toBe(false)
+  network.isOnline = false
+  expect(await respond({ kind: 'silent', address })).toEqual([])
+  expect(isSiteRecoveryUnknown(read(), 'web')).toBe(true)
+  await respond({ ...ok, code: 500 })
+  expect(await respond({ kind: 'noRecord' })).toEqual(['siteDown service web'])
+})
+
+test('skips excluded and stopped services, and limits the number of checks', () => {
+  const labels = {
+    'swarmdeck.check': Array.from({ length: 30 }, (_, index) => `http://a.test/${index}`).join(),
+  }
+  const services = [
+    sampleService({
+      id: 'off',
+      labels: { 'swarmdeck.check': 'false', 'traefik.http.routers.a.rule': 'Host(`a.test`)' },
+    }),
+    sampleService({ id: 'stopped', labels, mode: { kind: 'replicated', replicas: 0 } }),
+    ...Array.from({ length: 12 }, (_, index) => sampleService({ id: String(index), labels })),
+  ]
+  const checked = listSites(sampleState({ services }).services).filter(({ skipped }) => skipped === null)
+  expect(checked).toHaveLength(200)
+  expect([...new Set(checked.map(({ service }) => service.id))].join('')).toBe('0123456789')
+})

@@ -1,0 +1,32 @@
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { personDraft } from '../../../shared/model/person.ts'
+import { testApp } from '../../../testing/appFixture.ts'
+import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
+
+it('reports the demo’s site without a lookup, only to its stack, until checks are turned off', async () => {
+  const resolve = vi.fn<() => Promise<never>>(() => Promise.reject(new Error('unexpected lookup')))
+  const app = await testApp({ siteChecks: { resolve } })
+  const host = await startTestHost(app.handlers, { people: app.people })
+  onTestFinished(async () => {
+    await host.close()
+    await app.close()
+  })
+  await app.handlers.connections.openDemo(undefined, app.context)
+  const get = async (path: string, headers = {}) =>
+    (await sendRequest(host, 'GET', path, undefined, headers)).text
+
+  await expect.poll(() => get('/api/swarm/sites'), { timeout: 20_000 }).toMatch(/"state": ?"up"/)
+  expect(await get('/metrics')).toMatch(
+    /swarmdeck_site_up\{.*service="shop_web",url="https:\/\/shop.example"\} 1/,
+  )
+  expect(resolve).not.toHaveBeenCalled()
+
+  const draft = personDraft.parse({ name: 'ada', role: 'viewer', stacks: ['other'] })
+  const { token } = await app.handlers.people.add(draft, app.context)
+  expect(JSON.parse(await get('/api/swarm/sites', { authorization: `Bearer ${token}` }))).toMatchObject({
+    data: [],
+  })
+
+  await sendRequest(host, 'PUT', '/api/swarm/site-checks', { enabled: false })
+  expect(await get('/api/swarm/sites')).toMatch(/"state": ?"skipped"/)
+}, 60_000)

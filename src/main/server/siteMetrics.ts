@@ -1,0 +1,32 @@
+// The Prometheus gauges of the site checks.
+import type { MonitoredSite } from '../../shared/model/site.ts'
+import type { Sample } from './automationMetrics.ts'
+
+/** Sites without a confirmed result have no samples. */
+const siteGauge = (name: string, help: string, read: (site: MonitoredSite) => Sample | null) => ({
+  name,
+  help,
+  samples: (sites: readonly MonitoredSite[]): Sample[] =>
+    sites.flatMap((site): Sample[] => {
+      const sample = site.state === 'up' || site.state === 'down' ? read(site) : null
+      return sample === null ? [] : [[{ service: site.service, url: site.url, ...sample[0] }, sample[1]]]
+    }),
+})
+
+export const SITE_GAUGES = [
+  siteGauge('site_up', 'Whether a site works.', ({ state }) => [{}, Number(state === 'up')]),
+  siteGauge('site_problem', '1 for the cause of a site’s failure or warning.', ({ cause }) =>
+    cause === undefined ? null : [{ cause }, 1],
+  ),
+  siteGauge(
+    'site_response_seconds',
+    'Time from connecting to a site until its response.',
+    ({ responseMs }) => (responseMs === undefined ? null : [{}, responseMs / 1000]),
+  ),
+  siteGauge(
+    'site_certificate_expiry_seconds',
+    'When a site’s certificate expires, in seconds since 1970.',
+    ({ certificate }) =>
+      certificate === null ? null : [{}, Math.floor(Date.parse(certificate.validTo) / 1000)],
+  ),
+]

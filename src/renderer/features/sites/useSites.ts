@@ -1,0 +1,16 @@
+import { useQuery } from '@tanstack/react-query'
+import type { Service } from '../../../shared/model/service.ts'
+import type { MonitoredSite } from '../../../shared/model/site.ts'
+import { mayHaveSites } from '../../../shared/network/siteTargets.ts'
+import { useClient } from '../../api/ApiProvider.tsx'
+import { useConnectionId } from '../../api/cluster.ts'
+import { sitesQuery } from '../../api/queries.ts'
+
+/** The addresses of the services, with failed sites first. */
+export function useSites(services: readonly Service[]): MonitoredSite[] {
+  const ids = new Set(services.filter(mayHaveSites).map(({ id }) => id))
+  const { data = [] } = useQuery({ ...sitesQuery(useClient(), useConnectionId()), enabled: ids.size > 0 })
+  return data
+    .filter(({ serviceId }) => ids.has(serviceId))
+    .sort((a, b) => Number(b.state === 'down') - Number(a.state === 'down'))
+}

@@ -1,0 +1,91 @@
+// Finds the URLs of a service in its labels. Anyone who can deploy can set labels, so the URLs are untrusted.
+import { readProxySettings } from '../apps/proxyService.ts'
+import type { Service } from '../model/service.ts'
+
+/** Lists additional URLs to check. The value `false` turns off all checks of the service. */
+export const CHECK_LABEL = 'swarmdeck.check'
+const MAX_URL_LENGTH = 2000
+const MAX_RULE_LENGTH = 10_000
+
+type Labeled = Pick<Service, 'name' | 'labels'>
+
+export interface SiteTarget {
+  /** Safe to show: has no credentials and no query string. Empty if the URL is invalid. */
+  readonly url: string
+  /** Sent with the request, but never shown, because it may contain a token. */
+  readonly query: string
+  /** The name of the Traefik router. Null for a URL from the check label. */
+  readonly router: string | null
+}
+
+export const isCheckDisabled = ({ labels }: Labeled): boolean =>
+  /^(?:false|off)$/i.test(labels[CHECK_LABEL]?.trim() ?? '')
+
+export const mayHaveSites = ({ labels }: Labeled): boolean =>
+  Object.keys(labels).some((key) => key === CHECK_LABEL || key.startsWith('traefik.'))
+
+export function findSiteTargets(service: Labeled, proxy?: Labeled): SiteTarget[] {
+  const targets = new Map(findRoutes(service, proxy).map((route) => [route.url, route]))
+  const label = isCheckDisabled(service) ? '' : (service.labels[CHECK_LABEL] ?? '')
+  for (const text of label.split(/,?\s+|,(?=\w+:\/\/)/)) {
+    if (text === '' || text === 'true') continue
+    const parsed = parseUrl(text)
+    targets.set(parsed.url, { ...parsed, router: targets.get(parsed.url)?.router ?? null })
+  }
+  return [...targets.values()]
+}
+
+function parseUrl(text: string): Omit<SiteTarget, 'router'> {
+  const url = text.length <= MAX_URL_LENGTH && URL.canParse(text) ? new URL(text) : null
+  if (url === null || !/^https?:$/.test(url.protocol) || !/^(?:\w[\w.-]*|\[.+\])$/.test(url.hostname))
+    return { url: '', query: '' }
+  return { url: url.origin + (url.pathname === '/' ? '' : url.pathname), query: url.search }
+}
+
+/** Returns a URL for each host and path in the service's Traefik rules. HTTPS wins if both schemes are routed. */
+export function findRoutes({ name, labels }: Labeled, proxy?: Labeled): SiteTarget[] {
+  const managed = proxy === undefined ? null : readProxySettings(proxy.labels)
+  const enable = labels['traefik.enable']?.toLowerCase()
+  if (enable === 'false' || (managed !== null && enable !== 'true')) return []
+  // Traefik ignores the case of option names.
+  const options = new Map(Object.entries(labels).map(([key, value]) => [key.toLowerCase(), value]))
+  const keys = [...options.keys()]
+  const routes = new Map<string, SiteTarget>()
+  for (const [key, rule] of options) {
+    const [, prefix, router] = /^(traefik\.http\.routers\.([^.]+))\.rule$/.exec(key) ?? []
+    if (router === undefined || rule.length > MAX_RULE_LENGTH) continue
+    const entryPoints = options.get(`${prefix}.entrypoints`)
+    const hasTls =
+      keys.some((each) => each.startsWith(`${prefix}.tls`) && options.get(each) !== 'false') ||
+      (entryPoints === undefined ? managed !== null : /(?<!in)secure|https/i.test(entryPoints))
+    for (const address of splitAlternatives(rule).flatMap(findAddresses))
+      if (hasTls || !routes.has(address))
+        routes.set(address, { ...parseUrl(`${hasTls ? 'https' : 'http'}://${address}`), router })
+  }
+  if (managed?.domain && !keys.some((key) => /^traefik\.(?:tcp\.|udp\.|.*\.rule$)/.test(key))) {
+    // The default rule gives a service without a rule a subdomain.
+    const router = name.replaceAll(/[^a-z\d]+/gi, '-')
+    routes.set(router, { ...parseUrl(`https://${router}.${managed.domain}`), router })
+  }
+  return [...routes.values()].filter(({ url }) => url !== '')
+}
+
+/** Splits a rule at each `||` outside parentheses. */
+function splitAlternatives(rule: string): string[] {
+  const alternatives = ['']
+  let depth = 0
+  for (const token of rule.split(/(\(|\)|\|\|)/)) {
+    depth += Number(token === '(') - Number(token === ')')
+    alternatives.push(token === '||' && depth === 0 ? '' : `${alternatives.pop()}${token}`)
+  }
+  return alternatives
+}
+
+function findAddresses(rule: string): string[] {
+  const positive = rule.replaceAll(/!\s*\w*\((?:[^()]|\([^()]*\))*\)/g, '')
+  const path = /\bPath(?:Prefix)?\(\s*[`"](\/[^`"{]+)[`"]/.exec(positive)?.[1] ?? ''
+  // Traefik 2 allows several hosts in one matcher.
+  return [...positive.matchAll(/\bHost\(([^()]*)\)/g)].flatMap(([, hosts = '']) =>
+    [...hosts.matchAll(/[`"]([\w.-]+)[`"]/g)].map(([, host]) => `${host}${path}`),
+  )
+}

@@ -1,0 +1,62 @@
+import { execFileSync } from 'node:child_process'
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { proxyDraft } from '../../shared/apps/proxyService.ts'
+import { labInput } from '../lab/labMachines.ts'
+
+/** ACME directory URLs. */
+export interface Authorities {
+  readonly staging: string
+  readonly trusted: string
+  /** The certificate of the authorities' HTTPS endpoints. */
+  readonly certificate: string
+}
+
+/** Builds a local Traefik image. If `authorities` is null, its ACME requests go to a closed port. */
+export function makeTraefikImage(program: string, authorities: Authorities | null): void {
+  const { image } = proxyDraft({ node: 'node1', email: '', staging: true, redirect: true, domain: '' })
+  const folder = mkdtempSync(join(tmpdir(), 'traefik-'))
+  copyFileSync(program, join(folder, 'traefik'))
+  const nowhere = 'https://127.0.0.1:1/directory'
+  const { staging, trusted, certificate } = authorities ?? {
+    staging: nowhere,
+    trusted: nowhere,
+    certificate: '',
+  }
+  writeFileSync(join(folder, 'authorities.pem'), certificate)
+  const resolver = '--certificatesResolvers.letsencrypt.acme'
+  writeFileSync(
+    join(folder, 'start'),
+    `server=${trusted}
+for arg; do
+  shift
+  case $arg in *caServer=*) server=${staging} ;; *) set -- "$@" "$arg" ;; esac
+done
+${authorities === null ? '' : `set -- "$@" ${resolver}.caCertificates=/authorities.pem`}
+exec /traefik "$@" ${resolver}.caServer=$server
+`,
+  )
+  writeFileSync(
+    join(folder, 'Dockerfile'),
+    'FROM registry.lab:5000/web:1.0\nCOPY root /\nCOPY traefik start authorities.pem /\nENTRYPOINT ["sh", "/start"]\n',
+  )
+  // A dynamically linked binary needs at least its loader.
+  const loader = '/lib64/ld-linux-x86-64.so.2'
+  mkdirSync(join(folder, 'root', 'lib64'), { recursive: true })
+  if (existsSync(loader)) writeFileSync(join(folder, 'root', loader), readFileSync(loader), { mode: 0o755 })
+  const context = execFileSync('tar', ['-C', folder, '-c', '.'], { maxBuffer: 2 ** 30 })
+  rmSync(folder, { recursive: true })
+  labInput(context, 'exec', 'node1', 'docker', 'build', '-q', '-t', image, '-')
+  // Keep Docker from resolving the image on Docker Hub.
+  const names = '127.0.0.1 registry-1.docker.io auth.docker.io index.docker.io'
+  labInput(`${names}\n`, 'exec', 'node1', 'tee', '-a', '/etc/hosts')
+}
