@@ -84,6 +84,8 @@ async function timeSwarmdeck(lab: FreshLab): Promise<number> {
             ]),
           ),
           verifyImage: image,
+          // The shell script that this benchmark compares with does not restrict the swarm ports.
+          repairs: Object.fromEntries(names.map((node) => [`${node}/firewall.restrict`, false])),
         },
       },
       context,

@@ -8,7 +8,7 @@
 #   lab.sh up [N]            start N hosts (default 3), the registry and the sample images; no swarm yet
 #   lab.sh down              stop everything and delete the lab's state
 #   lab.sh swarm             form a swarm: node1 manager, the rest workers (node1..3 managers with MANAGERS=3)
-#   lab.sh reset             make every host leave its swarm, and remove services, networks and volumes
+#   lab.sh reset             make every host leave its swarm, and remove services, networks, volumes and swarm port rules
 #   lab.sh exec NODE CMD…    run CMD on NODE as root
 #   lab.sh kill NODE         simulate a power loss by killing every process on NODE
 #   lab.sh start NODE        power on again (NODE keeps its disk and its swarm membership)
@@ -189,6 +189,7 @@ reset() {
       [ "$(on "$node" docker info --format '{{.Swarm.LocalNodeState}}' 2>/dev/null || true)" != inactive ] || break
       sleep 2
     done
+    on "$node" sh /etc/swarmdeck-firewall/firewall.sh remove >/dev/null 2>&1 || true
     on "$node" sh -c 'docker ps -aq | xargs -r docker rm -f; docker volume ls -q | xargs -r docker volume rm -f; docker network prune -f' >/dev/null 2>&1 || true
   done
 }

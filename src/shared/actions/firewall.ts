@@ -17,7 +17,7 @@ export const restrictPorts = describeAction(
   z.object({ kind: z.literal('cluster.restrictPorts'), allow: addresses, revoke: addresses }),
   {
     role: 'admin',
-    verb: () => 'Restrict the swarm ports of',
+    verb: () => 'Restrict the ports of',
     labels: () =>
       onCluster('cluster', 'Restricting the swarm ports', 'restrict the swarm ports to the nodes'),
     // The commands depend on the addresses of the nodes, so the preview supplies them.
@@ -27,7 +27,7 @@ export const restrictPorts = describeAction(
 
 export const unrestrictPorts = describeAction(z.object({ kind: z.literal('cluster.unrestrictPorts') }), {
   role: 'admin',
-  verb: () => 'Remove the swarm port restriction of',
+  verb: () => 'Remove the port restriction of',
   labels: () =>
     onCluster('cluster', 'Removing the swarm port restriction', 'remove the swarm port restriction'),
   commands: () => [],

@@ -27,6 +27,10 @@ export const repair = z.object({
 })
 export type Repair = z.infer<typeof repair>
 
+export const restrictRemedyId = 'firewall.restrict'
+/** Unlike other fixes, this fix runs after the servers have joined, because it needs the network test. */
+export const isPortRestriction = ({ id }: Pick<Repair, 'id'>): boolean => id.endsWith(`/${restrictRemedyId}`)
+
 /** A planned step. The operation lists it under the same title. */
 export const setupStep = z.object({
   /** Null if the step applies to the whole swarm. */

@@ -1,15 +1,11 @@
 // Decides how a setup changes the swarm port rules.
-import type { Repair } from '../../../shared/model/setup.ts'
+import { restrictRemedyId } from '../../../shared/model/setup.ts'
 import { formatScriptCommand, getRestrictCommands } from '../nodes/index.ts'
 import type { ReadinessInput } from './readiness.ts'
 import type { RunSpec } from './setupDocument.ts'
 
-export const restrictRemedyId = 'firewall.restrict'
 export const restrictCommands = getRestrictCommands('SECONDS', 'DATA_PORT', ['NODE_ADDRESSES'])
 export const allowCommand = formatScriptCommand(['allow', 'NODE_ADDRESSES'])
-
-/** Unlike other fixes, this fix runs after the servers have joined, because it needs the network test. */
-export const isPortRestriction = ({ id }: Pick<Repair, 'id'>): boolean => id.endsWith(`/${restrictRemedyId}`)
 
 /** Falls back to the previous run's plan, because check results are lost on restart. */
 export function planFirewall({

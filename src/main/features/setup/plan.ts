@@ -1,9 +1,9 @@
 // Plans the setup steps in display order, with their dependencies and equivalent Docker commands. Join tokens
 // are always masked.
 import { joinCommand, maskedToken } from '../../../shared/actions/cluster.ts'
-import type { Repair, SetupStep } from '../../../shared/model/setup.ts'
+import { isPortRestriction, type Repair, type SetupStep } from '../../../shared/model/setup.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
-import { allowCommand, isPortRestriction, restrictCommands } from './firewallPlan.ts'
+import { allowCommand, restrictCommands } from './firewallPlan.ts'
 import { overlayOptions } from './overlayOptions.ts'
 import type { RunSpec, MachineSpec } from './setupDocument.ts'
 

@@ -1,6 +1,12 @@
 // Turns check findings into fixes that the setup can apply before servers join.
-import type { Finding, MachineCheck, Remedy, Repair, SetupChoices } from '../../../shared/model/setup.ts'
-import { isPortRestriction } from './firewallPlan.ts'
+import {
+  isPortRestriction,
+  type Finding,
+  type MachineCheck,
+  type Remedy,
+  type Repair,
+  type SetupChoices,
+} from '../../../shared/model/setup.ts'
 
 /** A finding's remedies are usually alternatives, so only the first is offered. For blocked ports, all are needed. */
 const offeredRemedies = ({ about, severity, remedies }: Finding): readonly Remedy[] => {

@@ -75,6 +75,9 @@ export function JoinPanel({ connectionId, details }: JoinPanelProps) {
               <ActionButton size="xs" action={{ kind: 'cluster.restrictPorts' }}>
                 Restrict swarm ports…
               </ActionButton>
+              <ActionButton size="xs" action={{ kind: 'cluster.unrestrictPorts' }}>
+                Remove restriction…
+              </ActionButton>
             </div>
           </div>
         </>

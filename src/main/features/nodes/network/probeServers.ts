@@ -143,7 +143,7 @@ function toProbeOutcome(
   const { state = 'unable', sent = 0, arrived = 0, latencyMs = null } = tried ?? {}
   // These packets reached the server, and the setup adds the sender to Swarmdeck's rules before it joins.
   const isAllowedBySetup =
-    target.facts.hasPortRules === true && cause?.rule.includes(restrictionChain) === true
+    target.facts.hasPortRules === true && cause?.place.includes(restrictionChain) === true
   if (state === 'open' || state === 'closed' || isAllowedBySetup)
     return { state: 'open', sent, arrived: Math.max(1, arrived), latencyMs }
   if (state === 'unable') return { reason: `${source.name} needs bash or Python 3 to send test packets.` }

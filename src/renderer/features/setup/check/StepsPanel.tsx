@@ -1,6 +1,7 @@
 // Previews what setup will do: the selected fixes, then each step with its commands.
 import { Button } from '@mantine/core'
 import { useState } from 'react'
+import { isPortRestriction } from '../../../../shared/model/setup.ts'
 import { formatList, formatPlural } from '../../../ui/format.ts'
 import { hexagonPath } from '../../../ui/hexagon.ts'
 import { Panel } from '../../../ui/Panel.tsx'
@@ -27,7 +28,7 @@ const placeholderSteps = {
 export function StepsPanel() {
   const { setup, names } = useSetup()
   const [showAll, setShowAll] = useState(false)
-  const chosen = setup.repairs.filter((each) => isChosen(setup, each))
+  const chosen = setup.repairs.filter((each) => isChosen(setup, each) && !isPortRestriction(each))
   const serverNames = [...new Set(chosen.map((each) => names.get(each.machineId) ?? ''))]
   const steps = [
     ...(chosen.length === 0

@@ -24,7 +24,7 @@ export const listsAny = (line: string, addresses: readonly string[]): boolean =>
   line.split(',').some((each) => addresses.includes(each))
 
 /** The addresses that Docker reports. A manager may advertise a different address than it connects from. */
-export const getKnownAddresses = (node: SwarmNode): string[] =>
+export const getKnownAddresses = (node: Pick<SwarmNode, 'address' | 'manager'>): string[] =>
   [getNodeAddress(node), getNodeAddress({ ...node, address: '' })].filter(
     (address) => isAddress(address) && address !== '127.0.0.1',
   )
@@ -85,7 +85,7 @@ export async function runOnNodes<N extends Pick<SwarmNode, 'id' | 'hostname'>>(
 /** Removes servers from the ready nodes' lists. A server that has rejoined as another node stays allowed. */
 export function revokeServers(
   addresses: readonly string[],
-  remaining: readonly SwarmNode[],
+  remaining: readonly Pick<SwarmNode, 'id' | 'hostname' | 'state' | 'address' | 'manager'>[],
   getHost: GetNodeHost,
 ): Promise<NodeFailure[]> {
   const inUse = remaining.flatMap(getKnownAddresses)

@@ -59,7 +59,8 @@ function matchCondition(key: string, isNegated: boolean, list: string, packet: P
   if (list.startsWith('@')) return null
   if (/^(-p|l4proto|protocol|nexthdr)$/.test(key)) return some((each) => each === packet.proto)
   if (/^(--ctstate|--state|state|status)$/.test(key)) return some((each) => /^new$/i.test(each))
-  if (/^(--ctdir|--dst-type|--pol)$/.test(key)) return some((each) => /^(ORIGINAL|LOCAL|none)$/.test(each))
+  if (/^(--ctdir|direction|--dst-type|--pol)$/.test(key))
+    return some((each) => /^(original|local|none)$/i.test(each))
   if (key === 'nfproto') return some((each) => each === `ipv${packet.family}`)
   if (/^(--dports?|dport)$/.test(key))
     return some((range) => {
@@ -96,7 +97,7 @@ export function passesIptables(saved: string, packet: Packet): boolean {
 }
 
 const nftCondition =
-  /\b(?:(?:ip6?|tcp|udp|th|ct|meta) )?(saddr|dport|l4proto|protocol|nexthdr|nfproto|state|status|iifname|iif) (!= )?(\{[^}]*\}|[^\s.]\S*)/g
+  /\b(?:(?:ip6?|tcp|udp|th|ct|meta) )?(saddr|dport|l4proto|protocol|nexthdr|nfproto|state|status|direction|iifname|iif) (!= )?(\{[^}]*\}|[^\s.]\S*)/g
 
 function parseNftRules(line: string, packet: Packet): Rule[] {
   const [, selector, entries] = /^(.*) vmap \{(.*)\}/.exec(line) ?? []

@@ -74,7 +74,7 @@ export const restrictPorts = defineAction<'cluster.restrictPorts'>({
         consequence(
           'hold',
           'A server with any other address cannot join.',
-          '“Add a node” updates the rules. Before you join a server manually or change the address of a node, allow the new address.',
+          '“Add servers” updates the rules. Before you join a server manually or change the address of a node, allow the new address.',
         ),
       ],
       commands: getCommands(plan),

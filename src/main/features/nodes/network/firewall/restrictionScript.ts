@@ -32,11 +32,29 @@ rules() {
   sed 1d "$1" | tr , '\n' | grep -E "$family" | sort -u | sed "s/.*/-A $nodes -s & -j ACCEPT/"
   echo COMMIT
 }
+# "firewall-cmd --reload" deletes all iptables rules, but not a separate nftables table.
+nft_rules() {
+  printf '%s table inet swarmdeck\n' add delete add
+  echo "add chain inet swarmdeck $chain { type filter hook input priority 200; }"
+  echo "add chain inet swarmdeck $nodes"
+  {
+    for port in 'tcp dport 2377' 'tcp dport 7946' 'udp dport 7946' "udp dport $(head -n 1 "$1")"; do
+      printf '%s\n' "$chain $port jump $nodes" "$chain $port counter drop"
+    done
+    printf '%s\n' "$nodes iif lo accept" "$nodes ct direction reply accept"
+    sed 1d "$1" | tr , '\n' | sed -n "s/.*:.*/$nodes ip6 saddr & accept/p; s/^[0-9].*/$nodes ip saddr & accept/p"
+  } | sed 's/^/add rule inet swarmdeck /'
+}
+has_nft_rules() { nft list table inet swarmdeck >/dev/null 2>&1; }
 load() {
   for tool in $tools; do
     rules "$1" | $tool-restore -w --noflush
     $tool -w -t $(table) -C INPUT -j $chain 2>/dev/null || $tool -w -t $(table) -I INPUT -j $chain
   done
+  if command -v firewall-cmd >/dev/null || has_nft_rules; then
+    command -v nft >/dev/null || fail 'With firewalld, the rules need the nft command. Install the nftables package.'
+    nft_rules "$1" | nft -f -
+  fi
 }
 save() { load $saved.new; chmod 644 $saved.new; mv $saved.new $saved; sync $saved; rm -f $trial.id; }
 load_at_boot() {
@@ -65,6 +83,7 @@ remove() {
     while $run -D INPUT -j $chain 2>/dev/null; do :; done
     for each in $chain $nodes; do $run -F $each; $run -X $each; done
   done
+  if has_nft_rules; then nft delete table inet swarmdeck; fi
   if [ -e $unit ]; then systemctl disable --now swarmdeck-firewall; rm $unit; systemctl daemon-reload; fi
   if grep -qs $self /etc/default/docker; then sed -i "\|$self|d" /etc/default/docker; fi
   rm -rf ${folder} /etc/local.d/swarmdeck-firewall.start $trial.id $trial.list

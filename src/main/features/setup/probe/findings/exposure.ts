@@ -1,6 +1,6 @@
 // Findings about the services that a server exposes: the swarm ports, SSH passwords and the Docker API.
-import type { Finding } from '../../../../../shared/model/setup.ts'
-import { restrictCommands, restrictRemedyId } from '../../firewallPlan.ts'
+import { restrictRemedyId, type Finding } from '../../../../../shared/model/setup.ts'
+import { restrictCommands } from '../../firewallPlan.ts'
 import { manualRemedy, passed, rootRemedy, toRemedyTarget, warning, type Inspection } from './finding.ts'
 
 const risk =
@@ -22,7 +22,9 @@ function firewallFinding(inspection: Inspection): Finding {
   const text =
     facts.hasPortRules === true
       ? 'The swarm port rules are from an earlier setup'
-      : `The swarm ports ${openPorts === undefined ? 'may be' : 'would be'} open to everyone`
+      : openPorts === undefined
+        ? 'The firewall rules could not be read'
+        : `No firewall rule protects ${openPorts.join(', ')}`
   return warning('firewall', text, risk, [
     rootRemedy(toRemedyTarget(inspection), {
       id: restrictRemedyId,
