@@ -221,6 +221,16 @@ test('lists the local volumes that stay behind', () => {
   expect(drain(context).places?.[0]?.note).toBe('cache stays behind.')
 })
 
+test('does not predict an empty volume for a task that no other node can run', () => {
+  const context = webWithTemplate({
+    ContainerSpec: { Mounts: [{ Type: 'volume', Source: 'cache', Target: '/c' }] },
+    Placement: { Constraints: ['node.hostname==node3'] },
+  })
+  const text = previewLines(context).join(' ')
+  expect(text).toContain('no other node can run its task')
+  expect(text).not.toMatch(/empty volume|briefly/)
+})
+
 test('warns about local volumes and host paths, but not about shares or system paths', () => {
   const share = (type: string) => ({
     Type: 'volume',

@@ -12,10 +12,11 @@ export function describeDrain(
 ): Consequence[] {
   const { moves } = plan
   if (moves.length === 0) return [consequence('idle', `No tasks are running on ${hostname}.`)]
-  const volumes = listPerService(moves, ({ localVolumes }) => localVolumes)
-  const paths = listPerService(moves, ({ hostPaths }) => hostPaths)
+  const relocated = moves.filter(({ placed }) => placed > 0)
+  const volumes = listPerService(relocated, ({ localVolumes }) => localVolumes)
+  const paths = listPerService(relocated, ({ hostPaths }) => hostPaths)
   return [
-    ...describeMoves(moves.filter(({ placed }) => placed > 0)),
+    ...describeMoves(relocated),
     ...moves.filter(({ fate, placed, tasks }) => fate === 'moves' && placed < tasks).map(describeUnplaced),
     ...describeGlobalTasks(moves.filter((move) => move.fate === 'ends' && !isNotRestarted(move))),
     ...describeNotRestarted(moves.filter(isNotRestarted)),

@@ -49,7 +49,9 @@ export function* removePreview(
       consequence(
         'ok',
         'Images, volumes and stopped containers stay on the server.',
-        describeLocalVolumes(drained.moves.flatMap(({ localVolumes }) => localVolumes)),
+        describeLocalVolumes(
+          drained.moves.flatMap(({ placed, localVolumes }) => (placed > 0 ? localVolumes : [])),
+        ),
       ),
       consequence('idle', 'The node’s entry and labels are deleted.', 'The server can rejoin as a new node.'),
     ],
