@@ -23,6 +23,7 @@ export function createDemoServer({ hostname, role }: SwarmNode): Server {
       runsSwarmdeck: false,
     }),
     async *waitUntilIdle() {},
+    async *download() {},
     async *install(_pending, _held, signal) {
       for (const { name } of packages) {
         yield { detail: `Setting up ${name} on ${hostname} (simulated)` }

@@ -137,6 +137,22 @@ wait; docker service update -d --constraint-rm node.hostname==node2 db`,
     expect(await readAvailability()).toBe('active active active')
   })
 
+  test('waits for the lock on the package lists, and fails before the drain if a download fails', async () => {
+    await sh(
+      'node2',
+      `${publish('sample', '3.1')}rm $file
+apt-get update -o 'APT::Update::Pre-Invoke::=touch /locked; sleep 8' </dev/null >/dev/null 2>&1 &
+until [ -e /locked ]; do sleep 0.1; done`,
+    )
+    const { error } = await instance.runToEnd(
+      connectionId,
+      { kind: 'node.update', nodes: ['node2'] },
+      TIMEOUT_MS,
+    )
+    expect(error?.hint).toContain('No package was changed')
+    expect(await readAvailability()).toBe('active active active')
+  })
+
   test('apt outlives the SSH connection, and the next start restores a paused node', async () => {
     await sh(
       'node2',

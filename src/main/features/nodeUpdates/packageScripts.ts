@@ -9,9 +9,17 @@ if command -v apt-get >/dev/null && [ -e /etc/debian_version ]; then manager=apt
 elif command -v dnf >/dev/null && [ ! -e /run/ostree-booted ]; then manager=dnf
 else exit 0; fi`
 
-/** By default, both package managers can report success even though a repository is unreachable. */
+/**
+ * By default, both package managers can report success even though a repository is unreachable.
+ * apt does not wait for the lock on its lists, which its daily timer also takes.
+ */
 export const refreshScript = `${detectManager}
-if [ $manager = apt ]; then apt-get -qq -o APT::Update::Error-Mode=any update
+if [ $manager = apt ]; then
+  for attempt in $(seq 60); do
+    output=$(apt-get -qq -o APT::Update::Error-Mode=any update 2>&1) && exit
+    case $output in *'Could not get lock'*) sleep 5 ;; *) break ;; esac
+  done
+  echo "$output" >&2; exit 1
 else dnf -q -y --refresh '--setopt=*.skip_if_unavailable=0' makecache; fi`
 
 /**
@@ -87,14 +95,24 @@ export function selectPackages({ packages, dockerMajor }: PendingUpdates, allows
 }
 
 /** Runs in the job's folder. A private preferences file replaces `apt-mark hold`, which would outlive a crash. */
-export function buildInstallScript(manager: PackageManager, held: readonly string[]): string {
+export function buildInstallScript(
+  manager: PackageManager,
+  held: readonly string[],
+  downloadOnly = false,
+): string {
   if (manager === 'dnf')
-    return shellLine(['dnf', '-y', ...held.map((name) => `--exclude=${name}`), 'upgrade'])
+    return shellLine([
+      'dnf',
+      '-y',
+      ...held.map((name) => `--exclude=${name}`),
+      'upgrade',
+      ...(downloadOnly ? ['--downloadonly'] : []),
+    ])
   const pins = held.flatMap((name) => [`Package: ${name}`, 'Pin: version *', 'Pin-Priority: -1', ''])
   return `set -e
 export DEBIAN_FRONTEND=noninteractive APT_LISTCHANGES_FRONTEND=none NEEDRESTART_MODE=l
 ${shellLine(['printf', String.raw`%s\n`, ...pins])} >preferences
 [ ! -e /etc/apt/preferences ] || cat /etc/apt/preferences >>preferences
 apt-get -q -y --with-new-pkgs -o Dir::Etc::Preferences="$PWD/preferences" -o DPkg::Lock::Timeout=600 \\
-  -o Dpkg::Use-Pty=0 -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold upgrade`
+  -o Dpkg::Use-Pty=0 -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold upgrade${downloadOnly ? ' --download-only' : ''}`
 }

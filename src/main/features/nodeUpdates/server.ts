@@ -19,6 +19,8 @@ export interface Server {
   inspect(mode: 'user' | 'root' | 'refresh', signal: AbortSignal): Promise<PendingUpdates | null>
   /** Waits for an installation that an interrupted run started. */
   waitUntilIdle(signal: AbortSignal): Work
+  /** Changes no package. Also fails if the package manager stays locked or needs a repair. */
+  download(pending: PendingUpdates, held: readonly string[], signal: AbortSignal): Work
   /** The installation continues on the node if the signal aborts or the connection drops. */
   install(pending: PendingUpdates, held: readonly string[], signal: AbortSignal): Work
   /** Returns once the node has a new boot ID. */
@@ -34,10 +36,24 @@ const INSTALL_TIMEOUT_MS = 120 * 60_000
 const REBOOT_TIMEOUT_MS = 20 * 60_000
 /** A job that neither holds the lock nor has an exit code for this many polls was killed. */
 const MAX_IDLE_POLLS = 30
+const MAX_FAILED_POLLS = 60
 
 const printLockState = `if [ ! -e ${LOCK_PATH} ] || flock -n ${LOCK_PATH} true; then echo idle; else echo busy; fi`
-/** `flock -o` prevents daemons that a package starts from inheriting the lock. */
-const jobScript = `cd "$1" || exit; flock -o ${LOCK_PATH} sh install >log 2>&1; echo $? >exit`
+/**
+ * `flock -o` prevents daemons that a package starts from inheriting the lock.
+ * The proxy variables come from a file, because a systemd unit does not inherit the login's environment.
+ */
+const jobScript = `cd "$1" || exit; . ./proxy; rm proxy; flock -o ${LOCK_PATH} sh install >log 2>&1; echo $? >exit`
+
+/** RPM packages do not enable Docker, so a daemon that was started manually stays down after a reboot. */
+const startDockerScript = `if [ -d /run/systemd/system ] && [ "$(systemctl is-enabled docker.service 2>/dev/null)" = disabled ]
+then systemctl start --no-block docker.service; fi`
+
+/** Excludes password errors, because retries could lock the account. */
+const isCommandError = (error: unknown): boolean =>
+  error instanceof AppError &&
+  (error.code === 'host.commandFailed' ||
+    (error.code === 'host.rootNeeded' && error.details?.['sudo'] === undefined))
 
 /** Repository URLs can contain credentials in the user name, the path or the query. */
 const redactUrls = (text: string): string => text.replaceAll(/:\/\/(?:[^\s/]*@)?([^\s/]+)\S*/g, '://$1')
@@ -57,6 +73,55 @@ export function createSshServer(
       throw new AppError('link.lost', `A command on ${hostname} was interrupted.`)
     if (code !== 0) throw commandFailed(hostname, code, redactUrls(stderr))
     return stdout.trim()
+  }
+
+  async function* runJob(
+    { packageManager }: PendingUpdates,
+    held: readonly string[],
+    downloadOnly: boolean,
+    signal: AbortSignal,
+  ): Work {
+    const folder = `${JOBS_PATH}/swarmdeck-${randomUUID().slice(0, 8)}`
+    // Only the first poll that reaches the node starts the job, so a lost response cannot start a second job.
+    const script = `set -e; dir=${folder}
+${detach}
+if [ ! -e $dir/log ]; then
+  mkdir -p $dir; chmod 700 ${JOBS_PATH}
+  printf '%s\\n' ${shellQuote(buildInstallScript(packageManager, held, downloadOnly))} >$dir/install
+  printf '%s\\n' ${shellQuote(jobScript)} >$dir/job
+  export -p | grep -iE '^export (https?|ftp|no)_proxy=' >$dir/proxy || :
+  : >$dir/log; detach job
+fi
+if [ -s $dir/exit ]; then cat $dir/exit; else ${printLockState}; fi
+tail -n 15 $dir/log`
+    let status = ''
+    let output: string[] = []
+    let idlePolls = 0
+    let failedPolls = 0
+    yield* poll(`${packageManager} on ${hostname}`, INSTALL_TIMEOUT_MS, signal, async (each) => {
+      const response = await run(script, each).catch((error: unknown) => {
+        // Commands can fail briefly while sudo, PAM or the C library is being replaced.
+        failedPolls += 1
+        if (status === '' || failedPolls > MAX_FAILED_POLLS || !isCommandError(error)) throw error
+        return null
+      })
+      if (response === null) return 'no response'
+      failedPolls = 0
+      const lines = redactUrls(response).split(/[\r\n]+/)
+      status = lines[0] ?? ''
+      output = lines.slice(1)
+      idlePolls = status === 'idle' ? idlePolls + 1 : 0
+      return /^\d+$/.test(status) || idlePolls > MAX_IDLE_POLLS ? null : (output.at(-1) ?? 'starting')
+    })
+    if (status === '0') return
+    const detail = `${packageManager} ${status === 'idle' ? 'was interrupted' : `exited with code ${status}`} on ${hostname}`
+    yield { detail, log: output }
+    const repair = packageManager === 'apt' ? 'dpkg --configure -a' : 'dnf check'
+    throw new AppError('host.commandFailed', `${detail}.`, {
+      hint: downloadOnly
+        ? `No package was changed. Read ${folder}/log on the node, fix the cause, and run the update again.`
+        : `Read ${folder}/log on the node, and run “sudo ${repair}” there. Then run the update again to continue.`,
+    })
   }
 
   return {
@@ -87,50 +152,28 @@ export function createSshServer(
       )
     },
 
-    async *install({ packageManager }, held, signal) {
-      const folder = `${JOBS_PATH}/swarmdeck-${randomUUID().slice(0, 8)}`
-      // Only the first poll that reaches the node starts the job, so a lost response cannot start a second job.
-      const script = `set -e; dir=${folder}
-${detach}
-if [ ! -e $dir/log ]; then
-  mkdir -p $dir; chmod 700 ${JOBS_PATH}
-  printf '%s\\n' ${shellQuote(buildInstallScript(packageManager, held))} >$dir/install
-  printf '%s\\n' ${shellQuote(jobScript)} >$dir/job
-  : >$dir/log; detach job
-fi
-if [ -s $dir/exit ]; then cat $dir/exit; else ${printLockState}; fi
-tail -n 15 $dir/log`
-      let status = ''
-      let output: string[] = []
-      let idlePolls = 0
-      yield* poll(`${packageManager} on ${hostname}`, INSTALL_TIMEOUT_MS, signal, async (each) => {
-        const lines = redactUrls(await run(script, each)).split(/[\r\n]+/)
-        status = lines[0] ?? ''
-        output = lines.slice(1)
-        idlePolls = status === 'idle' ? idlePolls + 1 : 0
-        return /^\d+$/.test(status) || idlePolls > MAX_IDLE_POLLS ? null : (output.at(-1) ?? 'starting')
-      })
-      if (status === '0') return
-      const detail = `${packageManager} ${status === 'idle' ? 'was interrupted' : `exited with code ${status}`} on ${hostname}`
-      yield { detail, log: output }
-      const repair = packageManager === 'apt' ? 'dpkg --configure -a' : 'dnf check'
-      throw new AppError('host.commandFailed', `${detail}.`, {
-        hint: `Read ${folder}/log on the node, and run “sudo ${repair}” there. Then run the update again to continue.`,
-      })
-    },
+    download: (pending, held, signal) => runJob(pending, held, true, signal),
+    install: (pending, held, signal) => runJob(pending, held, false, signal),
 
     async *reboot(signal) {
       const marker = `/run/swarmdeck-reboot-${randomUUID()}`
+      let isRequested = false
       let previousId: string | undefined
       yield* poll(`${hostname} to reboot`, REBOOT_TIMEOUT_MS, signal, async (each) => {
         const bootId = await run(`cat ${BOOT_ID_PATH}`, each, false)
         if (bootId === '') return 'no response'
         previousId ??= bootId
-        if (bootId !== previousId) return null
-        await run(
-          `if [ "$(cat ${BOOT_ID_PATH})" = ${shellQuote(bootId)} ] && [ ! -e ${marker} ]; then : >${marker}; reboot; fi`,
-          each,
-        )
+        if (bootId !== previousId) {
+          await run(startDockerScript, each)
+          return null
+        }
+        // The request is not repeated, because sudo can fail during the shutdown.
+        if (!isRequested)
+          await run(
+            `if [ "$(cat ${BOOT_ID_PATH})" = ${shellQuote(bootId)} ] && [ ! -e ${marker} ]; then : >${marker}; reboot; fi`,
+            each,
+          )
+        isRequested = true
         return 'the node has not shut down yet'
       })
     },

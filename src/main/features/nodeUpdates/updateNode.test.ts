@@ -1,4 +1,5 @@
 import { beforeAll, expect, test, vi } from 'vitest'
+import { AppError } from '../../../shared/errors.ts'
 import type { BrokenRoute, NetworkState } from '../../../shared/model/networkTest.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { rawNode } from '../../../testing/engine/swarmObjects.ts'
@@ -37,6 +38,8 @@ async function setUp({
   isRule = false,
   availability = 'active',
   breaksNetwork = false,
+  failsDownload = false,
+  staysIncomplete = false,
 }) {
   const worker = rawNode('node2')
   worker.Spec.Availability = availability
@@ -47,9 +50,15 @@ async function setUp({
   const demo = createDemoServer(nodeOf('node2'))
   const server: Server = {
     ...demo,
+    async *download() {
+      yield { detail: 'Connecting' }
+      if (failsDownload) throw new AppError('host.commandFailed', 'The mirror is unreachable.')
+    },
     inspect: async () => {
       const pending = await demo.inspect('root', signal)
-      return pending && { ...pending, runsSwarmdeck }
+      const incomplete = staysIncomplete && pending?.packages.length === 0
+      if (incomplete) vi.setSystemTime(Date.now() + 3_600_000)
+      return pending && { ...pending, runsSwarmdeck, incomplete }
     },
   }
   const testNetwork = async (): Promise<NetworkState> => {
@@ -136,4 +145,16 @@ test('a rule does not update the node that runs Swarmdeck', async () => {
   const { run, read } = await setUp({ runsSwarmdeck: true, isRule: true })
   await expect(run()).rejects.toThrow('runs Swarmdeck')
   expect(await read()).toMatchObject({ availability: 'active', updates: 3 })
+})
+
+test('a failed download leaves the node in service', async () => {
+  const { run, read } = await setUp({ failsDownload: true })
+  await expect(run()).rejects.toThrow('mirror')
+  expect(await read()).toMatchObject({ availability: 'active', updates: 3 })
+})
+
+test('a node with unconfigured packages is not rebooted', async () => {
+  const { run, read } = await setUp({ staysIncomplete: true })
+  await expect(run()).rejects.toThrow('not configured')
+  expect(await read()).toMatchObject({ availability: 'drain', reboot: true })
 })

@@ -11,7 +11,7 @@ import { emptyNode, endMaintenance, readWorkload, restoreNode, setAvailability }
 import { recordBrokenRoutes, rejoin, repairOverlays, verifyNetwork, waitForQuorum } from './nodeChecks.ts'
 import { logProgress, request, type NodeContext } from './nodeContext.ts'
 import { selectPackages } from './packageScripts.ts'
-import type { Work } from './poll.ts'
+import { poll, type Work } from './poll.ts'
 import {
   assertNoOtherUpdate,
   assertSameRelease,
@@ -22,6 +22,7 @@ import {
 } from './updatePlan.ts'
 
 const RECONNECT_TIMEOUT_MS = 2 * 60_000
+const DPKG_TIMEOUT_MS = 10 * 60_000
 
 export async function* updateNode(initial: NodeContext): Work<Outcome> {
   const node = yield* readNode(initial)
@@ -50,6 +51,12 @@ export async function* updateNode(initial: NodeContext): Work<Outcome> {
   if (!isResumed && !hasWork(pending, action)) {
     noteRemaining(context, pending)
     return { state: 'skipped', detail: 'Nothing to install' }
+  }
+  // An unreachable mirror, a full disk or a locked dpkg must fail the run before any service stops.
+  const { install, held } = selectPackages(pending, action.dockerMajor)
+  if (install.length > 0 || pending.incomplete) {
+    yield logProgress(`Downloading the updates for ${hostname}`)
+    yield* server.download(pending, held, stopSignal)
   }
   // A resumed node gets no baseline, because the earlier run may have broken its network.
   if (!isResumed) yield* recordBrokenRoutes(context)
@@ -125,7 +132,14 @@ async function* upgrade(context: NodeContext, setState: (state: string) => void)
   setState(`its packages are upgraded, but it has not been rebooted${lockWarning}`)
   // A package may have restarted Docker.
   yield* rejoin(context, key)
-  const after = yield* inspect(context)
+  let after = yield* inspect(context)
+  if (after.incomplete) {
+    // Another installer, such as unattended-upgrades, may be running. A half-installed kernel might not boot.
+    yield* poll(`dpkg on ${node.hostname}`, DPKG_TIMEOUT_MS, signal, async (each) => {
+      after = (await server.inspect('root', each)) ?? after
+      return after.incomplete ? 'some packages are not configured' : null
+    })
+  }
   const mayReboot = after.rebootRequired && !after.runsSwarmdeck
   if (mayReboot) key = yield* prepareRestart(context)
   const reboots = mayReboot && !stopSignal.aborted
