@@ -23,6 +23,12 @@ const BLOCK_BYTES = 100_000
 const megabytes = Number(process.env['BENCH_MOVE_MB'] ?? RECORDED_MEGABYTES)
 const blocks = (megabytes * 1e6) / BLOCK_BYTES
 
+/** The limit applies to all data that node2 and node3 send, so it affects both methods equally. */
+const links = [
+  { name: 'Unlimited', queue: 'noqueue' },
+  { name: '1 Gbit/s', queue: 'tbf rate 1gbit burst 1mb latency 50ms' },
+]
+
 /** `store` saves its input in the volume. `block` holds the arguments that make dd write the block `$n`. */
 const layouts = [
   {
@@ -49,7 +55,7 @@ const WAIT_FOR_START = `until [ -s ${DATA}/started ]; do sleep 0.1; done`
 const REMOVE_VOLUME = `docker ps -aq --filter volume=${NAME} | xargs -r docker rm -f || true
   until docker volume rm -f ${NAME}; do sleep 0.5; done`
 
-/** @param rounds moves per method and layout (default 1) */
+/** @param rounds moves per method, layout and link (default 1) */
 export async function bench({ rounds = 1 }: { rounds?: number }): Promise<void> {
   if (!Number.isInteger(megabytes / 10) || megabytes <= 0)
     throw new Error('BENCH_MOVE_MB must be a positive multiple of 10.')
@@ -64,10 +70,10 @@ export async function bench({ rounds = 1 }: { rounds?: number }): Promise<void> 
       `# Move of a service with ${megabytes} MB of data, of which 1% changes`,
       '',
       `\`npm run bench -- move --rounds ${rounds}\`. The data is random. The service rewrites every hundredth block of 100 kB just before it exits.`,
-      "Downtime runs from the exit of the service's process to its start on the other node. The link is unlimited.",
+      "Downtime runs from the exit of the service's process to its start on the other node. The link limit applies to the outgoing traffic of both nodes.",
       `${cpus().length} CPUs (${cpus()[0]?.model ?? 'unknown'}) for all nodes and Swarmdeck; load ${loadavg()[0]?.toFixed(1) ?? '?'}.`,
       '',
-      formatTable(['data', 'method', 'downtime', 'ratio', 'total time'], rows),
+      formatTable(['data', 'link', 'method', 'downtime', 'ratio', 'total time'], rows),
       '',
     ].join('\n')
     console.log(text)
@@ -85,8 +91,7 @@ async function compare(
   layout: Layout,
   rounds: number,
 ): Promise<string[][]> {
-  const app: Times[] = []
-  const manual: Times[] = []
+  const rows: string[][] = []
   try {
     for (const node of [2, 3]) await shell(lab, node, `docker pull --quiet ${IMAGE}`)
     await shell(
@@ -101,22 +106,29 @@ async function compare(
       `docker service create --detach ${options} ${IMAGE} ${shellLine(['sh', '-c', serviceScript(layout)])}`,
     )
     await shell(lab, 2, WAIT_FOR_START)
-    for (let round = 0; round < rounds; round += 1) {
-      app.push(await measure(lab, 2, 3, () => moveWithApp(connected)))
-      manual.push(await measure(lab, 3, 2, () => moveWithTar(lab)))
+    for (const link of links) {
+      for (const node of [2, 3]) await shell(lab, node, `tc qdisc replace dev eth0 root ${link.queue}`)
+      const app: Times[] = []
+      const manual: Times[] = []
+      for (let round = 0; round < rounds; round += 1) {
+        app.push(await measure(lab, 2, 3, () => moveWithApp(connected)))
+        manual.push(await measure(lab, 3, 2, () => moveWithTar(lab)))
+      }
+      const row = (method: string, times: readonly Times[]): string[] => [
+        layout.name,
+        link.name,
+        method,
+        `${median(times, 'downtime').toFixed(2)} s`,
+        `${(median(times, 'downtime') / median(manual, 'downtime')).toFixed(2)} ×`,
+        `${median(times, 'total').toFixed(1)} s`,
+      ]
+      rows.push(row('stop, tar \\| ssh tar, start', manual), row('Swarmdeck', app))
     }
   } finally {
     await shell(lab, 1, `docker service rm ${NAME} || true`)
-    for (const node of [2, 3]) await shell(lab, node, REMOVE_VOLUME)
+    for (const node of [2, 3]) await shell(lab, node, `tc qdisc del dev eth0 root || true; ${REMOVE_VOLUME}`)
   }
-  const row = (method: string, times: readonly Times[]): string[] => [
-    layout.name,
-    method,
-    `${median(times, 'downtime').toFixed(1)} s`,
-    `${(median(times, 'downtime') / median(manual, 'downtime')).toFixed(2)} ×`,
-    `${median(times, 'total').toFixed(1)} s`,
-  ]
-  return [row('stop, tar \\| ssh tar, start', manual), row('Swarmdeck', app)]
+  return rows
 }
 
 /** In seconds. */

@@ -19,7 +19,12 @@ import { createLease, type Lease } from './core/store/lease.ts'
 import { createActivityFeature } from './features/activity/index.ts'
 import { createAlertsFeature } from './features/alerts/index.ts'
 import { createAlwaysOnFeature } from './features/alwaysOn/index.ts'
-import { createAppsFeature, recordInterruptedBuilds, type ReceiveWebhook } from './features/apps/index.ts'
+import {
+  copyImage,
+  createAppsFeature,
+  recordInterruptedBuilds,
+  type ReceiveWebhook,
+} from './features/apps/index.ts'
 import { createAutomationFeature, openDemoRules, ruleTransfer } from './features/automation/index.ts'
 import { createBackupsFeature } from './features/backups/index.ts'
 import { createClusterFeature, findStaleAddress } from './features/cluster/index.ts'
@@ -243,6 +248,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
       tools: previewTools,
       journal: operations.journal,
       moveBackupHistory: backups.moveHistory,
+      copyAppImage: copyImage,
     }),
     createTasksFeature(core),
     createSecretsFeature(core),

@@ -25,7 +25,10 @@ export interface LabRepository {
 }
 
 /** @param lab a getter, so that the repository can be created before the app has started */
-export function labRepository(app: string, lab: () => LabApp): LabRepository {
+export function labRepository(
+  app: string,
+  lab: () => Pick<LabApp, 'context' | 'runToEnd'> & { readonly app: Pick<LabApp['app'], 'handlers'> },
+): LabRepository {
   const folder = mkdtempSync(join(tmpdir(), 'app-'))
   const git = (...args: string[]): string =>
     execFileSync('git', ['-c', 'user.name=t', '-c', 'user.email=t@example.com', ...args], {

@@ -124,6 +124,8 @@ export interface PinJournal {
   remove(serviceId: string): void
   /** Removes the service's temporary constraints, if any, in the background once the service is running. */
   releaseLater(serviceId: string): void
+  /** True while the pin must stay, because another node may have an incomplete copy of the service's data. */
+  isHeld?(serviceId: string): boolean
 }
 
 /** Errors: `store.failed`. */

@@ -1,5 +1,6 @@
 // Resolves an app's volumes and chooses the node that the app must run on to reach their data.
 import type { ActionOf } from '../../../shared/actions/index.ts'
+import { findPinnedNode } from '../../../shared/databases/databaseRecord.ts'
 import { volumeKind } from '../../../shared/storage/shareOptions.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
@@ -56,9 +57,12 @@ export async function findVolumes(
   const currentHost = state.nodes.get(running?.nodeId ?? '')?.hostname ?? fallbackHostname
   const hostsWithData = nodesByLocalVolume.flat().map(({ hostname }) => hostname)
   const targetHost = hostsWithData.includes(currentHost) ? currentHost : (hostsWithData[0] ?? currentHost)
+  // A move leaves an old copy on the previous node, so the volumes alone do not show which node has the current data.
+  const keepsVolume = volumes.some(({ name }) => service?.data.localVolumes.includes(name))
+  const pinnedNode = service && keepsVolume ? findPinnedNode(service, state.nodes.values()) : null
   return {
     wanted: found.map(({ path, volume }) => ({ path, volume })),
-    pinnedTo: nodesByLocalVolume.length === 0 ? '' : targetHost,
+    pinnedTo: nodesByLocalVolume.length === 0 ? '' : (pinnedNode?.hostname ?? targetHost),
   }
 }
 

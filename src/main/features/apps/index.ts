@@ -45,7 +45,7 @@ export {
 } from './appSpec.ts'
 export { hasCanary, findService, canaryConflictError } from './canary.ts'
 export { createBuildSecretStore } from './buildSecrets.ts'
-export { localImageName } from './distributeImage.ts'
+export { copyImage, localImageName } from './distributeImage.ts'
 export { healthCheckOf, getHealthTiming } from './healthCheck.ts'
 export { detectImageCapabilities } from './imageCapabilities.ts'
 export { readFailedTaskLog } from './logTail.ts'

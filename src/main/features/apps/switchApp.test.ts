@@ -29,10 +29,11 @@ const spec = {
   Mode: { Replicated: { Replicas: 1 } },
 }
 
-async function switchBack(hasImage: boolean): Promise<unknown> {
+async function switchBack(hasImage: boolean, Constraints: string[] = []): Promise<unknown> {
+  const Spec = { ...spec, TaskTemplate: { ...spec.TaskTemplate, Placement: { Constraints } } }
   const server = await fakeEngine(({ path, method }) => {
     if (path.startsWith('/images/')) return hasImage ? { body: {} } : undefined
-    return method === 'GET' ? { body: { ID: 's1', Version: { Index: 1 }, Spec: spec } } : { body: {} }
+    return method === 'GET' ? { body: { ID: 's1', Version: { Index: 1 }, Spec } } : { body: {} }
   })
   fake = server
   const node = nodeOf('node1', { labels: { [versionLabelKey('shop', previous?.commit ?? '')]: '1' } })
@@ -70,4 +71,8 @@ it('runs the version on the nodes that have its image, and makes auto-deploy ski
 it('asks for a rebuild if no node has the image', async () => {
   await expect(switchBack(false)).rejects.toMatchObject({ hint: 'Build this version again.' })
   expect(fake?.requests.every(({ method }) => method === 'GET')).toBe(true)
+})
+
+it('asks for a rebuild if the app has moved to a node without the image', async () => {
+  await expect(switchBack(true, ['node.hostname==node2'])).rejects.toMatchObject({ code: 'image.unresolved' })
 })

@@ -2,6 +2,7 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
+import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence } from '../../core/actions/consequence.ts'
@@ -9,7 +10,7 @@ import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { changeService } from '../services/index.ts'
-import { describeUpdateOrder, withVersion, versionLabelKey } from './appSpec.ts'
+import { describeUpdateOrder, withVersion } from './appSpec.ts'
 import { hasCanary, findBuiltVersion, canaryConflictError } from './canary.ts'
 import { localImageName } from './distributeImage.ts'
 import { describeSkippedCommit, findCommitToSkip, withSkipped } from './skippedCommit.ts'
@@ -29,14 +30,15 @@ export async function switchApp(
   const { spec, id, version } = await findBuiltVersion(engine, app, image, signal)
   const state = await tools.clusterState(signal)
   if (hasCanary(state, app)) throw canaryConflictError(app)
-  const labeledNodes = [...state.nodes.values()].filter(
-    ({ state: condition, labels }) =>
-      condition === 'ready' && labels[versionLabelKey(app, version.commit)] !== undefined,
+  // The constraints include the version's node label, and the node with the app's data.
+  const constraints = withVersion(spec, app, version).TaskTemplate.Placement?.Constraints ?? []
+  const allowedNodes = [...state.nodes.values()].filter(
+    (node) => node.state === 'ready' && meetsConstraints(node, constraints),
   )
-  if (image.startsWith(localImageName(app)) && !(await isImageOnAnyNode(labeledNodes, image, tools, signal)))
+  if (image.startsWith(localImageName(app)) && !(await isImageOnAnyNode(allowedNodes, image, tools, signal)))
     throw new AppError(
       'image.unresolved',
-      `The image for ${version.commit.slice(0, 7)} is no longer on any node.`,
+      `The image for ${version.commit.slice(0, 7)} is no longer on any node that can run ${app}.`,
       {
         hint: 'Build this version again.',
         details: { commit: version.commit },

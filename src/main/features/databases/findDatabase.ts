@@ -96,10 +96,11 @@ export async function findFreeVolumeName(
   engine: Engine,
   preferred: string,
   signal: AbortSignal,
+  reserved: readonly string[] = [],
 ): Promise<string> {
   for (let number = 1; ; number += 1) {
     const name = number === 1 ? preferred : `${preferred}-${number}`
-    if ((await inspectVolume(engine, name, signal)) === null) return name
+    if (!reserved.includes(name) && (await inspectVolume(engine, name, signal)) === null) return name
   }
 }
 

@@ -32,6 +32,10 @@ async function planSwitch({ service, volume }: ActionOf<'database.switch'>, cont
   const current = getCurrentData(found)
   if (current === null) throw unknownLocationError(found.name)
   const node = findDataNode(target, found.state)
+  if (target.node !== current.node && node.availability !== 'active')
+    throw new AppError('engine.conflict', `${volume} is on ${node.hostname}, which accepts no tasks.`, {
+      hint: 'Activate that node first.',
+    })
   await assertVolumeExists(target, node, context.tools, context.signal, 'Restore a backup instead.')
   return { ...found, wanted: target, present: current, node }
 }
@@ -49,6 +53,9 @@ export const switchVersion = defineAction<'database.switch'>({
           `${name} switches to its data as of ${target.until.slice(0, 16).replace('T', ' ')} UTC, from ${target.volume}.`,
           'Data written since then is not in that volume.',
         ),
+        ...(target.node === current.node
+          ? []
+          : [consequence('warn', `${name} moves to ${target.node}, where that volume is.`)]),
         consequence('busy', `${name} restarts, so its clients are disconnected for a few seconds.`),
         consequence('ok', `The current data is kept in ${current.volume}.`),
       ],

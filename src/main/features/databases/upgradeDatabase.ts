@@ -62,6 +62,8 @@ async function planUpgrade(
     running.engine,
     `${name}-${majorOf(record.engine, image) ?? ''}`,
     signal,
+    // Versions are identified by their volume names, and a move leaves other versions on the previous node.
+    record.others.map((each) => each.volume),
   )
   const [oldVersion, newVersion] = [
     formatMajorVersion(record.engine, service.image),

@@ -9,7 +9,7 @@ import { dataGuard } from './dataGuard.ts'
 import { actionsHandlers } from './handlers.ts'
 import { Operations } from './operations.ts'
 import { releasePins } from './releasePins.ts'
-import { pinStore } from '../storage/index.ts'
+import { holdsPin, pinStore } from '../storage/index.ts'
 import { restoreReplicas } from './restoreReplicas.ts'
 import { createReplicaChangeStore } from './replicaChangeStore.ts'
 import { createOperationJournal, type UnfinishedOperation } from './operationJournal.ts'
@@ -40,6 +40,7 @@ export function createOperationsFeature(
     store: locations,
     clusters,
     log,
+    isHeld: (serviceId) => unfinished.recoveries().some(({ state }) => holdsPin(state, serviceId)),
     isChanging: (id, service) => lateOperations.get().isChanging(id, service),
   })
   const guard = dataGuard({

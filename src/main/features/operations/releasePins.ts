@@ -13,6 +13,7 @@ interface PinReleaseDeps {
   readonly clusters: Pick<Clusters, 'snapshot' | 'engine' | 'connection'>
   /** True if an operation is running on the service. Removing the constraint would then supersede that operation. */
   readonly isChanging: (connectionId: string, service: string) => boolean
+  readonly isHeld: (serviceId: string) => boolean
   readonly log: Log
 }
 
@@ -22,7 +23,7 @@ interface TrackedPin {
   isReleased: boolean
 }
 
-export function releasePins({ store, clusters, isChanging, log }: PinReleaseDeps) {
+export function releasePins({ store, clusters, isChanging, isHeld, log }: PinReleaseDeps) {
   const tracked = new Map<string, TrackedPin>()
   const keyOf = (connectionId: string, serviceId: string): string => `${connectionId} ${serviceId}`
   const closing = new AbortController()
@@ -30,6 +31,7 @@ export function releasePins({ store, clusters, isChanging, log }: PinReleaseDeps
 
   const journal = (connectionId: string): PinJournal => ({
     get: (serviceId) => store.pin(connectionId, serviceId),
+    isHeld,
     add: (pin) => {
       store.addPin(connectionId, pin)
       tracked.set(keyOf(connectionId, pin.id), { connectionId, pin, isReleased: false })
@@ -65,7 +67,7 @@ export function releasePins({ store, clusters, isChanging, log }: PinReleaseDeps
     if (service !== undefined && (service.running === 0 || isChanging(connectionId, pin.name))) return
     const signal = AbortSignal.any([closing.signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)])
     try {
-      if (clusters.connection(connectionId).readOnly) return
+      if (clusters.connection(connectionId).readOnly || isHeld(pin.id)) return
       const engine = await clusters.engine(connectionId, signal)
       const status = await checkPin(engine, pin, state.nodes, signal)
       // An operation may have pinned the service again in the meantime.

@@ -63,12 +63,14 @@ export async function pinService(
   if (apply(current) !== current.Spec) await changeService(engine, id, { apply }, signal)
 }
 
+/** Leaves a held pin in place. `releaseLater` removes that pin when the hold ends. */
 export async function removePin(
   engine: Engine,
   pin: Pin,
   journal: PinJournal,
   signal: AbortSignal,
 ): Promise<void> {
+  if (journal.isHeld?.(pin.id) === true) return
   try {
     const apply = ({ Spec }: RawService): RawSpec => withConstraints(Spec, ownConstraints(Spec, pin))
     const current = pin.constraints.length === 0 ? null : (await readService(engine, pin.id, signal)).Spec

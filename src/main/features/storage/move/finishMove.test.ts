@@ -1,10 +1,15 @@
-// Recovery from a crash between the spec changes of two services, which is too brief for a lab test to hit.
+// Recovery from failures whose timing a lab test cannot control.
 import { expect, onTestFinished, test } from 'vitest'
 import { toolsWith } from '../../../../testing/actions/toolsFixture.ts'
+import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
 import { fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
+import { byId, nodeOf } from '../../../../testing/services/swarmFixtures.ts'
 import { runToEnd } from '../../../core/actions/steps.ts'
+import type { Pin, PinJournal } from '../../../core/actions/tools.ts'
+import { emptyClusterState } from '../../../core/state/clusterState.ts'
+import { removePin } from '../nodePin.ts'
 import { finishMove } from './finishMove.ts'
-import { Move, type MoveRecord, type Side } from './moveRecord.ts'
+import { holdsPin, Move, MOVE_LABEL, type MoveRecord, type Side } from './moveRecord.ts'
 
 const constraints = { source: ['node.hostname==old'], target: ['node.hostname==new'] }
 const volume = { source: 'data', target: 'data-2' }
@@ -46,4 +51,49 @@ test.each([
   await runToEnd(finishMove(move, tools, new AbortController().signal))
 
   expect(specs).toEqual({ a: specOf('a', side, 1), b: specOf('b', side, 1) })
+})
+
+test.each([
+  ['until the copy is removed', false, ['DELETE', 'POST']],
+  ['permanently if the copy is kept', true, []],
+])('with an unreachable target, a reverted service stays pinned %s', async (_, keepsCopies, expected) => {
+  const { signal } = new AbortController()
+  const changes: string[] = []
+  const fake = await fakeEngine(({ method, path }) => {
+    if (path.includes('/containers')) return { body: [] }
+    if (method !== 'GET') changes.push(method)
+    return path.includes('/volumes')
+      ? { body: { Name: volume.target, Driver: 'local', Labels: { [MOVE_LABEL]: record.id } } }
+      : { body: { ID: 'a', Version: { Index: 1 }, Spec: specOf('a', 'source', 0) } }
+  })
+  onTestFinished(() => fake.close())
+  let entry: MoveRecord | null = { ...record, phase: 'copying', keepsCopies }
+  let pin: Pin | null = { id: 'a', name: 'a', nodes: ['old'], constraints: constraints.source }
+  const pins: PinJournal = {
+    get: () => pin,
+    add() {},
+    remove: () => void (pin = null),
+    releaseLater() {},
+    isHeld: (id) => holdsPin(entry, id),
+  }
+  const nodes = byId(['old', 'new'].map((id) => nodeOf(id, { id })))
+  const state = { ...emptyClusterState({ state: 'idle' }), nodes }
+  const { moves, replicaJournal } = toolsWith({})
+  async function finishAndUnpin(unreachable: string): Promise<void> {
+    const tools = toolsWith({
+      clusterState: async () => state,
+      nodeHost: async (id) =>
+        id === unreachable ? Promise.reject(new Error('unreachable')) : fakeHost({ engine: fake.engine }),
+      moves: { ...moves, save: (_id, saved) => void (entry = saved) },
+      replicaJournal: { ...replicaJournal, pins },
+    })
+    const move = new Move(entry ?? expect.unreachable(), tools)
+    await runToEnd(finishMove(move, { engine: async () => fake.engine, state: () => state }, signal))
+    if (pin !== null) await removePin(fake.engine, pin, pins, signal)
+  }
+
+  await finishAndUnpin('new')
+  expect(changes).toEqual([])
+  await finishAndUnpin('')
+  expect({ changes, entry, pin }).toEqual({ changes: expected, entry: null, pin: null })
 })

@@ -5,8 +5,14 @@ import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import type { StepTools } from '../../../core/actions/acceptedAction.ts'
 import { formatList } from '../../../core/actions/consequence.ts'
 import { removeContainer } from '../../../core/containers/createContainer.ts'
-import { readService, replicasOf, type RawSpec } from '../../../core/state/read/rawService.ts'
+import {
+  readService,
+  replicasOf,
+  type RawService,
+  type RawSpec,
+} from '../../../core/state/read/rawService.ts'
 import { changeService } from '../../services/index.ts'
+import { removePinCommand } from '../nodePin.ts'
 import { returnToNode, scaledTo } from '../stopServices.ts'
 import { inspectVolume, removeVolume } from '../volumeApi.ts'
 import { helperName, MOVE_LABEL, placeSpec, type Move, type MovedService, type Side } from './moveRecord.ts'
@@ -24,7 +30,7 @@ export async function* finishMove(move: Move, tools: StepTools, signal: AbortSig
   }
   try {
     yield* settleServices(move, tools, signal)
-    move.save({ phase: 'settled' })
+    move.save({ phase: 'settled', hasAbandonedCopy: move.result === 'source' })
     await cleanUp(move)
     if (pins && move.result === 'source')
       for (const { id } of move.record.services) yield* returnToNode(id, pins, tools, signal)
@@ -73,18 +79,23 @@ async function* readSpecs({ record }: Move, tools: StepTools, signal: AbortSigna
   return specs
 }
 
-/** Restores the replica count, without waiting for the tasks. */
+/**
+ * Restores the replica count, without waiting for the tasks.
+ * @param isKnownStopped saves a request during the downtime
+ */
 export async function* startService(
   move: Move,
   service: MovedService,
   tools: StepTools,
   signal: AbortSignal,
+  isKnownStopped = false,
 ): Progress {
   const { id, name, replicas } = service
+  const apply = ({ Spec }: RawService): RawSpec => (replicasOf(Spec) === 0 ? scaledTo(Spec, replicas) : Spec)
   move.tools.replicaJournal.note({ id, name, from: replicas, to: 0 })
   yield* request(tools, signal, async (engine, each) => {
-    if (replicasOf((await readService(engine, id, each)).Spec) === 0)
-      await changeService(engine, id, { apply: ({ Spec }) => scaledTo(Spec, replicas) }, each)
+    if (isKnownStopped || replicasOf((await readService(engine, id, each)).Spec) === 0)
+      await changeService(engine, id, { apply }, each)
   })
   move.tools.replicaJournal.forget(id)
   move.stopped.delete(service)
@@ -137,32 +148,50 @@ async function* updateReferences(
 
 /** If a node is unreachable, the journal entry stays, so that the cleanup is repeated later. */
 async function cleanUp(move: Move): Promise<void> {
-  const results = await Promise.allSettled([cleanUpNode(move, 'source'), cleanUpNode(move, 'target')])
+  const results = await Promise.allSettled([cleanUpNode(move, 'source'), cleanUpTarget(move)])
   if (results.every(({ status }) => status === 'fulfilled')) move.tools.moves.save(move.operationId, null)
   else move.warnings.add('Swarmdeck finishes the cleanup when both nodes are reachable')
-  const { keepsCopies, volumes, nodes } = move.record
-  if (results[1].status === 'rejected' && !keepsCopies)
+  const { hasAbandonedCopy, volumes, nodes } = move.record
+  if (hasAbandonedCopy === true)
     move.warnings.add(
-      `Until then, ${nodes.target.hostname} may have an incomplete copy in ${formatList(volumes.map(({ target }) => target))}`,
+      `Until then, the service is pinned to ${nodes.source.hostname}, because ${nodes.target.hostname} may have an incomplete copy in ${formatList(volumes.map(({ target }) => target))}`,
     )
 }
 
+async function cleanUpTarget(move: Move): Promise<void> {
+  await cleanUpNode(move, 'target')
+  move.save({ hasAbandonedCopy: false })
+}
+
+/** Deleting a pin from the journal makes its constraint permanent. */
+function keepPins({ record, tools, warnings }: Move, volume: string): void {
+  const { pins } = tools.replicaJournal
+  warnings.add(
+    `The copy ${volume} stays on ${record.nodes.target.hostname}, because a container may have used it`,
+  )
+  for (const { id } of record.services) {
+    const pin = pins?.get(id)
+    if (!pin || pin.constraints.length === 0) continue
+    pins?.remove(id)
+    warnings.add(`${pin.name} stays pinned to its node. Remove the copy, then run: ${removePinCommand(pin)}`)
+  }
+}
+
 async function cleanUpNode(move: Move, side: Side): Promise<void> {
-  const { id, volumes, nodes, keepsCopies } = move.record
+  const { id, volumes, nodes, keepsCopies, hasAbandonedCopy } = move.record
   const signal = AbortSignal.timeout(CLEANUP_TIMEOUT_MS)
   if (!(await move.tools.clusterState(signal)).nodes.has(nodes[side].id)) return
   const engine = await move.connect(side, signal)
   for (const { [side]: volume } of volumes) {
     await removeContainer(engine, helperName(id, volume), signal)
-    if (side === 'source' || keepsCopies) continue
+    if (side === 'source' || hasAbandonedCopy !== true) continue
     if ((await inspectVolume(engine, volume, signal))?.Labels?.[MOVE_LABEL] !== id) continue
     try {
-      await removeVolume(engine, volume, false, signal)
+      if (keepsCopies) keepPins(move, volume)
+      else await removeVolume(engine, volume, false, signal)
     } catch (error) {
       if (!(error instanceof AppError) || error.code !== 'volume.inUse') throw error
-      move.warnings.add(
-        `The copy ${volume} stays on ${nodes.target.hostname}, because a container has used it`,
-      )
+      keepPins(move, volume)
     }
   }
 }

@@ -11,6 +11,7 @@ import {
   startLabInstance,
   type LabInstance,
 } from '../../../../testing/lab/labInstance.ts'
+import { labRepository } from '../../../../testing/lab/labRepository.ts'
 
 const REGISTRY = 'registry.lab:5000'
 const STOP_STEP = 2
@@ -122,14 +123,21 @@ describe.skipIf(!canStartLab)('moving a service, on the lab', { timeout: 600_000
   })
 
   it('brings the image of an app that has no registry', async () => {
-    const label = 'swarmdeck.app.shop.abc'
-    await docker('node1', 'tag', `${REGISTRY}/web:1.0`, `${REGISTRY}/unpushed:abc`)
-    await docker('node1', 'node', 'update', '--label-add', `${label}=1`, 'node1')
-    const flags = `--constraint node.labels.${label}==1 --stop-grace-period 1s --no-healthcheck --no-resolve-image`
-    await create('shop', '/data', ...flags.split(' '), `${REGISTRY}/unpushed:abc`)
+    service = 'shop'
+    const repository = labRepository(service, () => ({
+      ...swarmdeck,
+      runToEnd: (action) => swarmdeck.runToEnd(connection, action, 400_000),
+    }))
+    onTestFinished(repository.remove)
+    repository.write('first')
+    await repository.deploy({ buildOn: 'node1', volumes: [{ name: service, path: '/data' }] })
+    await docker('node2', 'rmi', await inspect('TaskTemplate.ContainerSpec.Image'))
+    await inTask('node1', 'sh', '-c', 'echo saved >/data/file')
     await move('node2')
-    expect(await inspect('TaskTemplate.Placement.Constraints')).toBe(
-      `[node.labels.${label}==1 node.hostname==node2]`,
+    repository.write('second')
+    await repository.deploy()
+    await eventually(async () =>
+      expect(await inTask('node2', 'cat', '/data/file', '/www/page.txt')).toBe('saved\nsecond'),
     )
   })
 

@@ -6,7 +6,14 @@ import type { ActionTools, GetTools } from '../../../core/actions/tools.ts'
 import type { Core } from '../../../core/core.ts'
 import { finishMove } from './finishMove.ts'
 import { previewMove } from './movePreview.ts'
-import { Move, moveRecord, type MoveRecord, type MoveTools, type VolumeRelocation } from './moveRecord.ts'
+import {
+  Move,
+  moveRecord,
+  type CopyAppImage,
+  type MoveRecord,
+  type MoveTools,
+  type VolumeRelocation,
+} from './moveRecord.ts'
 import { runMove } from './runMove.ts'
 
 const POLL_INTERVAL_MS = 1000
@@ -27,11 +34,12 @@ interface MoveFeatureDeps {
     forget(id: string): void
   }
   readonly moveBackupHistory: (connectionId: string, relocation: VolumeRelocation) => void
+  readonly copyAppImage: CopyAppImage
 }
 
 export function createMoveFeature(
   { clusters, deps, work }: Core,
-  { tools, journal, moveBackupHistory }: MoveFeatureDeps,
+  { tools, journal, moveBackupHistory, copyAppImage }: MoveFeatureDeps,
 ) {
   /** The IDs of the services that this process could not restart, by operation ID. */
   const leftStopped = new Map<string, readonly string[]>()
@@ -47,6 +55,7 @@ export function createMoveFeature(
         readEntries().flatMap(({ connectionId, record }) =>
           connectionId === common.connection.id ? record : [],
         ),
+      copyAppImage,
       save: (id, record) => journal.setRecovery(id, record),
       release: (id, serviceIds) => {
         if (serviceIds.length > 0) leftStopped.set(id, serviceIds)

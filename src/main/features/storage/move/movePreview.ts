@@ -1,7 +1,9 @@
+import { readDatabaseRecord } from '../../../../shared/databases/databaseRecord.ts'
 import type { Consequence } from '../../../../shared/model/operation.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import { consequence, formatList } from '../../../core/actions/consequence.ts'
 import type { ActionContext, PreviewBody } from '../../../core/actions/defineAction.ts'
+import { labelMap } from '../../../core/docker/fieldSchemas.ts'
 import { mountsOf } from '../../services/index.ts'
 import { withStackFiles } from '../migrationPreview.ts'
 import { planMove, type MoveAction, type MovePlan } from './movePlan.ts'
@@ -40,6 +42,7 @@ function describeServices({ services, requested, nodes: { target } }: MovePlan):
   return services.flatMap(({ raw, moved: { name, replicas, constraints } }) => {
     const removed = constraints.source.filter((each) => !constraints.target.includes(each))
     const paths = mountsOf(raw.Spec).flatMap(({ Type, Source }) => (Type === 'bind' ? Source : []))
+    const otherVersions = readDatabaseRecord(labelMap.parse(raw.Spec['Labels']))?.others ?? []
     return [
       ...(raw === requested ? [] : [consequence('warn', `${name} also moves, because it shares a volume.`)]),
       consequence(
@@ -49,6 +52,15 @@ function describeServices({ services, requested, nodes: { target } }: MovePlan):
           : `${name} stops briefly, then starts on ${target.hostname}.`,
         `It gets the constraint ${constraints.target.at(-1)}${removed.length === 0 ? '' : ` instead of ${removed.join(', ')}`}.`,
       ),
+      ...otherVersions
+        .filter(({ node }) => node !== target.hostname)
+        .map(({ volume, node }) =>
+          consequence(
+            'warn',
+            `${volume}, the data of another version, stays on ${node}.`,
+            `Switching to that version returns ${name} to ${node}.`,
+          ),
+        ),
       ...(paths.length === 0
         ? []
         : [
@@ -72,8 +84,9 @@ function describeData(
     consequence(
       'ok',
       `The data in ${formatList(volumes.map((each) => each.source))} is copied and verified by checksum.`,
-      'Owners, modes and links are kept. ACLs, extended attributes and anonymous volumes are not copied.',
+      'Owners, modes and links are kept.',
     ),
+    consequence('idle', 'ACLs, extended attributes and anonymous volumes are not copied.'),
     ...volumes
       .filter((each) => each.source !== each.target)
       .map((each) =>

@@ -1,6 +1,7 @@
 // The journal entry of a move. It contains no service specs, because they can hold secrets.
 import { z } from 'zod'
 import { readAppRecord, toAppRecordLabel } from '../../../../shared/apps/appRecord.ts'
+import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { ActionTools } from '../../../core/actions/tools.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { labelMap } from '../../../core/docker/fieldSchemas.ts'
@@ -22,6 +23,8 @@ export const moveRecord = z.object({
   phase: z.enum(['copying', 'switching', 'committed', 'settled']),
   /** True if a service may have written to the new volumes. */
   keepsCopies: z.boolean(),
+  /** True from the revert of a move until the target has been cleaned up. */
+  hasAbandonedCopy: z.boolean().optional(),
   stackFile: z.boolean(),
   /** `reference` is the value that backups use for the node. */
   nodes: bySide(z.object({ id: z.string(), hostname: z.string(), reference: z.string() })),
@@ -38,6 +41,21 @@ export const moveRecord = z.object({
 export type MoveRecord = z.infer<typeof moveRecord>
 export type MovedService = MoveRecord['services'][number]
 
+/** Whether a journal entry is a move whose copy the service must not start on. */
+export function holdsPin(entry: unknown, serviceId: string): boolean {
+  const record = moveRecord.safeParse(entry).data
+  if (record === undefined || !record.services.some(({ id }) => id === serviceId)) return false
+  return record.phase !== 'settled' || record.hasAbandonedCopy === true
+}
+
+/** Copies the image of an app without a registry, and labels the nodes that receive the image. */
+export type CopyAppImage = (
+  options: { image: string; from: SwarmNode; nodes: readonly SwarmNode[]; label: string },
+  tools: ActionTools,
+  manager: (signal: AbortSignal) => Promise<Engine>,
+  signal: AbortSignal,
+) => Promise<{ readonly missing: readonly string[] }>
+
 /** A volume's name and node, before and after a move. */
 export type VolumeRelocation = { readonly services: string[] } & Readonly<
   Record<Side, { volume: string; hostname: string; reference: string }>
@@ -52,6 +70,7 @@ export interface MoveTools extends ActionTools {
     /** Leaves the entry, if it still exists, to the recovery in the background. */
     release(operationId: string, stoppedServiceIds: readonly string[]): void
     moveBackupHistory(relocation: VolumeRelocation): void
+    readonly copyAppImage: CopyAppImage
   }
 }
 
@@ -74,7 +93,7 @@ export class Move {
     this.tools = tools
   }
 
-  save(change: Partial<Pick<MoveRecord, 'phase' | 'keepsCopies'>>): void {
+  save(change: Partial<Pick<MoveRecord, 'phase' | 'keepsCopies' | 'hasAbandonedCopy'>>): void {
     const record = { ...this.record, ...change }
     this.tools.moves.save(this.operationId, record)
     this.record = record

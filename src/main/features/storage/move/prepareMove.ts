@@ -1,9 +1,8 @@
 // Prepares both nodes while the services still run: images, new volumes, helper containers and the free space check.
-import { text } from 'node:stream/consumers'
 import { AppError } from '../../../../shared/errors.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { requestJson, requestStream } from '../../../core/docker/readRequests.ts'
+import { requestJson } from '../../../core/docker/readRequests.ts'
 import { pullImage } from '../../../core/images/pullImage.ts'
 import { imageOf } from '../../../core/state/read/rawService.ts'
 import { changeNode } from '../../nodes/index.ts'
@@ -31,8 +30,7 @@ export async function provideImages(
   for (const { raw, moved } of services) {
     const image = imageOf(raw.Spec)
     const about = `image ${image}`
-    const inspect = () => requestJson(target, { path: `/images/${image}/json`, about }, signal)
-    const isPresent = await inspect().then(
+    const isPresent = await requestJson(target, { path: `/images/${image}/json`, about }, signal).then(
       () => true,
       () => false,
     )
@@ -43,16 +41,25 @@ export async function provideImages(
         await pullImage(target, image, move.tools.logins, signal).catch(() => signal.throwIfAborted())
       continue
     }
+    const [key = '', value = ''] = constraint.slice('node.labels.'.length).split('==')
     if (!isPresent) {
-      const archive = await requestStream(
-        await move.connect('source', signal),
-        { path: `/images/${image}/get`, about },
+      // `docker save` and `docker load` would drop the digest that the service refers to.
+      const options = { image, from: nodes.source, nodes: [nodes.target], label: key }
+      const { missing } = await move.tools.moves.copyAppImage(
+        options,
+        move.tools,
+        async () => manager,
         signal,
       )
-      await text(await target.docker.loadImage(archive, { abortSignal: signal }))
-      await inspect()
+      if (missing.length === 0) continue
+      throw new AppError(
+        'image.unresolved',
+        `The image of ${moved.name} could not be copied to ${missing[0]}.`,
+        {
+          hint: 'Fix the cause, then move the service again.',
+        },
+      )
     }
-    const [key = '', value = ''] = constraint.slice('node.labels.'.length).split('==')
     await changeNode(
       manager,
       nodes.target.id,

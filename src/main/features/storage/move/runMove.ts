@@ -40,6 +40,7 @@ export async function runMove(
     }),
     step('Copy the data', (_, signal) => copyWhileRunning(copy, signal)),
     step(`Stop ${names}`, async function* (tools, signal) {
+      for (const sync of copy.syncs) sync.prestartPass()
       const current = { ...context, engine: await tools.engine(signal), signal }
       const { record } = await planMove({ ...action, service: id, node: target.id }, current, move.record)
       if (stableStringify(record) !== stableStringify(move.record)) throw changedError(names)
@@ -189,7 +190,7 @@ async function* startOnTarget(
   beginSwitch(move)
   for (const service of services) yield* switchService(move, service, 'target', tools, signal)
   move.save({ phase: 'committed', keepsCopies: true })
-  for (const service of started) yield* startService(move, service, tools, signal)
+  for (const service of started) yield* startService(move, service, tools, signal, true)
   for (const { id, name } of started) {
     let reason: string
     try {

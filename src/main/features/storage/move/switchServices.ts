@@ -14,7 +14,7 @@ import { isImageConstraint } from './movePlan.ts'
 import { placeSpec, type Move, type MovedService, type Side } from './moveRecord.ts'
 
 /** Short, because the wait adds to the downtime. */
-const POLL_INTERVAL_MS = 50
+const POLL_INTERVAL_MS = 20
 
 export type Progress<Result = void> = AsyncGenerator<StepProgress, Result>
 

@@ -25,6 +25,8 @@ export interface Script {
 export interface VolumeShell {
   /** For example, `data on node1`. */
   readonly label: string
+  /** True if each process uses one of the few sessions that sshd allows. */
+  readonly hasSessionLimit?: boolean
   exec(
     command: readonly string[],
     input: AsyncIterable<Uint8Array>,
@@ -34,7 +36,8 @@ export interface VolumeShell {
 
 /** The script precedes the data on stdin, because Docker's arguments are limited in size and must be UTF-8. */
 const LOADER =
-  'export LC_ALL=C TZ=UTC; script=$(dd bs="$1" count=1 iflag=fullblock status=none) && eval "$script"'
+  'export LC_ALL=C TZ=UTC; read -r size && script=$(dd bs="$size" count=1 iflag=fullblock status=none) && eval "$script"'
+const toCommand = (name: string): string[] => ['sh', '-c', LOADER, `swarmdeck-move-${name}`]
 const MAX_OUTPUT_BYTES = 400 * 2 ** 20
 const HELPER_LIFETIME_SECONDS = 7 * 24 * 3600
 
@@ -48,15 +51,14 @@ export async function* streamScript(
   const timer = setTimeout(() => stop.abort(), STALL_TIMEOUT_MS).unref()
   const script = Buffer.from(`set ${isLive ? '+e' : '-e'}\n${text}`, 'latin1')
   async function* stdin(): AsyncGenerator<Uint8Array> {
-    yield script
+    yield Buffer.concat([Buffer.from(`${script.length}\n`), script])
     for await (const chunk of input ?? []) {
       timer.refresh()
       yield chunk
     }
   }
   try {
-    const command = ['sh', '-c', LOADER, `swarmdeck-move-${name}`, String(script.length)]
-    const output = shell.exec(command, stdin(), AbortSignal.any([signal, stop.signal]))
+    const output = shell.exec(toCommand(name), stdin(), AbortSignal.any([signal, stop.signal]))
     let next = await output.next()
     for (; next.done !== true; next = await output.next()) {
       timer.refresh()
@@ -88,6 +90,43 @@ export async function runScript(shell: VolumeShell, script: Script, signal: Abor
     if (output.length > MAX_OUTPUT_BYTES) throw tooLargeError()
   }
   return output
+}
+
+/**
+ * Starts a process for each script name ahead of time, because `docker exec` takes longer than most scripts.
+ * A process does nothing until it receives its script. Unused processes exit with the helper container.
+ */
+export function prestartScripts(shell: VolumeShell, names: readonly string[]): VolumeShell {
+  if (shell.hasSessionLimit === true) return shell
+  const waiting = names.map((name) => {
+    const command = toCommand(name)
+    const stdin = Promise.withResolvers<AsyncIterable<Uint8Array>>()
+    const stop = new AbortController()
+    async function* input(): AsyncGenerator<Uint8Array> {
+      yield* await stdin.promise
+    }
+    const output = shell.exec(command, input(), stop.signal)
+    const started = { command, stdin, stop, output, first: output.next(), isAvailable: true }
+    // A process that has lost its connection is not used.
+    const discard = (): void => void (started.isAvailable = false)
+    started.first.then(discard, discard)
+    return started
+  })
+  return {
+    label: shell.label,
+    async *exec(command, input, signal) {
+      signal.throwIfAborted()
+      const started = waiting.find((each) => each.isAvailable && each.command.at(-1) === command.at(-1))
+      if (started === undefined) return yield* shell.exec(command, input, signal)
+      started.isAvailable = false
+      signal.addEventListener('abort', () => started.stop.abort(signal.reason), { once: true })
+      started.stdin.resolve(input)
+      const first = await started.first
+      if (first.done === true) return first.value
+      yield first.value
+      return yield* started.output
+    },
+  }
 }
 
 interface HelperOptions {
@@ -124,6 +163,7 @@ export async function openVolumeShell(
       await engineRequest(engine, { method: 'POST', path: `/containers/${id}/start`, about }, signal)
       const shell: VolumeShell = {
         label: about,
+        hasSessionLimit: engine.maxSockets !== undefined,
         async *exec(command, input, execSignal) {
           return yield* execStream(await connect(execSignal), id, command, { input, signal: execSignal })
         },

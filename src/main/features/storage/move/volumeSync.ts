@@ -29,7 +29,7 @@ import {
   type BlockSelection,
   type HashLookup,
 } from './syncScripts.ts'
-import { runScript, streamScript, type VolumeShell } from './volumeShell.ts'
+import { prestartScripts, runScript, streamScript, type VolumeShell } from './volumeShell.ts'
 
 /** Timestamps are compared in whole seconds. */
 const TIMESTAMP_RESOLUTION_MS = 1100
@@ -42,8 +42,8 @@ export interface PassOptions {
 }
 
 export class VolumeSync {
-  readonly #source: VolumeShell
-  readonly #target: VolumeShell
+  #source: VolumeShell
+  #target: VolumeShell
   readonly #zeroHash = hash('md5', Buffer.alloc(BLOCK_BYTES))
   /** The source files whose copies are verified, as they were listed before they were read. */
   #verified: FileList = new Map()
@@ -55,6 +55,12 @@ export class VolumeSync {
   constructor(source: VolumeShell, target: VolumeShell) {
     this.#source = source
     this.#target = target
+  }
+
+  /** Starts the processes of the next pass, so that their startup does not add to the downtime. */
+  prestartPass(): void {
+    this.#source = prestartScripts(this.#source, ['list', 'hash', 'read', 'list'])
+    this.#target = prestartScripts(this.#target, ['prepare', 'write', 'hash', 'list'])
   }
 
   /** Unless the pass is live, it throws if the target is not an exact copy afterward. Do not continue after an error. */
@@ -175,7 +181,7 @@ export class VolumeSync {
     // Replacing a file changes the modification time of its folder.
     const parents = [...changed.keys()].flatMap((path) => files.get(posix.dirname(path)) ?? [])
     const attributes = attributesScript([...new Set([...changed.values(), ...parents])])
-    const text = [attributes, FLUSH_SCRIPT, LIST_SCRIPT].join('\n')
+    const text = [attributes, `{ ${FLUSH_SCRIPT}; } &`, LIST_SCRIPT, 'wait $!'].join('\n')
     this.#targetFiles = parseFileList(await runScript(this.#target, { name: 'list', text, isLive }, signal))
   }
 
