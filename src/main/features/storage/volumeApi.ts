@@ -85,6 +85,8 @@ export interface VolumeContainer {
   readonly name: string
   /** True if the container is running, or was just created and is about to start. */
   readonly running: boolean
+  /** The container has exited, but counts as `running` because it holds the volume until Docker has removed it. */
+  readonly isRemoving?: boolean
   /** True for Swarm task containers and volume copy containers, which are never restarted after they exit. */
   readonly task: boolean
   /** True if Swarmdeck created the container to copy a volume. */
@@ -150,6 +152,7 @@ export async function listVolumeContainers(
         id: Id,
         name: (Names[0] ?? Id.slice(0, 12)).replace(/^\//, ''),
         running: !ended,
+        ...(State === 'removing' && { isRemoving: true }),
         task: ['com.docker.swarm.task.id', copyLabel].some((label) => Labels?.[label] !== undefined),
         copy,
       }

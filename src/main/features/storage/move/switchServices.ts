@@ -1,12 +1,12 @@
 // Stops the services of a move, and points them to one of its two nodes.
 import { AppError } from '../../../../shared/errors.ts'
 import type { StepTools } from '../../../core/actions/acceptedAction.ts'
-import { retryRequest, type StepProgress } from '../../../core/actions/steps.ts'
+import { retryRequest, runToEnd, type StepProgress } from '../../../core/actions/steps.ts'
 import { stallError, TASK_STOP_TIMEOUT_MS } from '../../../core/actions/timeouts.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 import { replicasOf, type RawService, type RawSpec } from '../../../core/state/read/rawService.ts'
-import { changeService, specFacts } from '../../services/index.ts'
+import { changeService, readMountedTasks, specFacts } from '../../services/index.ts'
 import { addPin } from '../nodePin.ts'
 import { requestStop } from '../stopServices.ts'
 import { listVolumeContainers } from '../volumeApi.ts'
@@ -15,6 +15,7 @@ import { placeSpec, type Move, type MovedService, type Side } from './moveRecord
 
 /** Short, because the wait adds to the downtime. */
 const POLL_INTERVAL_MS = 20
+const STARTING_STATES = new Set(['new', 'pending', 'assigned', 'accepted', 'preparing', 'ready', 'starting'])
 
 export type Progress<Result = void> = AsyncGenerator<StepProgress, Result>
 
@@ -37,8 +38,12 @@ export async function* stopServices(move: Move, side: Side, tools: StepTools, si
     signal.throwIfAborted()
   }
   yield { detail: 'Waiting for the containers to exit' }
+  let mayStart = true
   await waitUntil({
-    read: () => isInUse(move, side, signal),
+    read: async () => {
+      mayStart &&= await runToEnd(hasStartingTask(move, side, tools, signal))
+      return (await isInUse(move, side, signal)) || mayStart
+    },
     isDone: (inUse) => !inUse,
     intervalMs: POLL_INTERVAL_MS,
     timeoutMs: TASK_STOP_TIMEOUT_MS,
@@ -51,13 +56,31 @@ export async function* stopServices(move: Move, side: Side, tools: StepTools, si
   })
 }
 
+/** A crashing service can be between two containers, and its next task can still start after the stop request. */
+async function* hasStartingTask(
+  { record }: Move,
+  side: Side,
+  tools: StepTools,
+  signal: AbortSignal,
+): Progress<boolean> {
+  const service = record.services.map(({ id }) => id)
+  const tasks = yield* request(tools, signal, (engine, each) => readMountedTasks(engine, { service }, each))
+  return tasks.some(({ nodeId, state, isWanted }) =>
+    STARTING_STATES.has(state)
+      ? isWanted || nodeId === record.nodes[side].id
+      : isWanted && state === 'running',
+  )
+}
+
 /** Whether a task's container uses one of the volumes. */
 export async function isInUse(move: Move, side: Side, signal: AbortSignal): Promise<boolean> {
   const engine = await move.connect(side, signal)
   const users = await Promise.all(
     move.record.volumes.map((names) => listVolumeContainers(engine, names[side], signal)),
   )
-  return users.flat().some(({ running, task, copy }) => running && task && !copy)
+  return users
+    .flat()
+    .some(({ running, isRemoving = false, task, copy }) => running && !isRemoving && task && !copy)
 }
 
 export const isOnTarget = (spec: RawSpec, { constraints }: MovedService): boolean =>
