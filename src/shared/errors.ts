@@ -35,6 +35,7 @@ export const hints = {
   'ssh.keyUnsupported':
     'Use an ed25519, ECDSA or RSA key. Certificates and FIDO keys require the ssh command on Linux or macOS.',
   'ssh.passphraseNeeded': 'Enter the key’s passphrase, or add the key to your SSH agent.',
+  'ssh.passwordExpired': 'Log in once with ssh in a terminal and change the password. Then try again.',
   'ssh.secretNeeded': 'Enter the password. It was not saved from the last session.',
   'ssh.hostKeyUnknown':
     'Compare the fingerprint with the one on the server, and trust the host key if they match.',

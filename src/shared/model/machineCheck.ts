@@ -44,6 +44,8 @@ export const finding = z.object({
     'hostname',
     'clock',
     'address',
+    'subnets',
+    'packages',
     'mtu',
     'disk',
     'memory',
@@ -104,6 +106,8 @@ export const machineFacts = z.object({
       defaultRoute: z.boolean(),
     }),
   ),
+  /** The IPv4 ranges that the server uses. `name` is a local Docker network or an interface. */
+  subnets: z.array(z.object({ subnet: z.string(), name: z.string(), isDocker: z.boolean() })).optional(),
   modules: z.object({
     overlay: z.enum(['yes', 'no', 'unknown']),
     vxlan: z.enum(['yes', 'no', 'unknown']),

@@ -42,6 +42,8 @@ export const setupStep = z.object({
 })
 export type SetupStep = z.infer<typeof setupStep>
 
+export const NETWORK_TEST_TITLE = 'Test the network between all nodes'
+
 /** `stopped` means that a run was interrupted. It can be resumed or undone. */
 export const setupState = z.enum(['draft', 'running', 'stopped', 'undone', 'done'])
 
@@ -65,6 +67,8 @@ export const setup = z.object({
   recommendation: z.object({ managers: z.array(z.string()), text: z.string() }),
   /** Each server's last known hostname, and its chosen or recommended advertise address. */
   places: z.record(z.string(), z.object({ name: z.string().nullable(), address: z.string().nullable() })),
+  /** The chosen or recommended address pools of a new swarm. Empty means Docker's default. */
+  addressPools: z.array(z.string()).optional(),
   repairs: z.array(repair),
   /** The steps that a run would take, excluding repairs. Empty until they are known. */
   steps: z.array(setupStep),

@@ -8,6 +8,7 @@ import { createEngineLink, type EngineLink } from './engineTransport.ts'
 import type { Attempt, TransportDeps } from '../endpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { SshLink } from './sshTransport.ts'
+import { isPasswordExpired, passwordExpiredError } from '../ssh/expiredPassword.ts'
 
 /**
  * sshd allows 10 sessions per connection (MaxSessions), and each dial-stdio uses one. That leaves 8 for requests,
@@ -151,7 +152,10 @@ async function diagnose(
   failures: readonly unknown[],
   signal: AbortSignal,
 ): Promise<AppError> {
-  const { stdout } = await ssh.run(inShell(probe, endpoint.socket), signal).catch(() => ({ stdout: '' }))
+  const { stdout, stderr: probeError } = await ssh
+    .run(inShell(probe, endpoint.socket), signal)
+    .catch(() => ({ stdout: '', stderr: '' }))
+  if (isPasswordExpired(probeError)) return passwordExpiredError(hopName(endpoint))
   const stderr = failures
     .flatMap((failure) => (failure instanceof CommandEnded && failure.stderr ? [failure.stderr] : []))
     .join('\n')

@@ -2,6 +2,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { ScriptOutput } from './skipPreamble.ts'
 import { classifySudoError } from './sudoPassword.ts'
+import { isPasswordExpired, passwordExpiredError } from '../ssh/expiredPassword.ts'
 
 export function createNotStartedError(
   login: string,
@@ -9,6 +10,7 @@ export function createNotStartedError(
   stdout: ScriptOutput,
   stderr: ScriptOutput,
 ): AppError {
+  if (!stdout.reachedShell() && isPasswordExpired(stderr.preamble())) return passwordExpiredError(login)
   // Use only the last paragraph, because sudo may print a first-use warning before it prompts.
   const errorOutput = (stderr.preamble().trim().split('\n\n').at(-1) ?? '').slice(-500)
   if (stdout.reachedShell() && asRoot) {
@@ -32,11 +34,13 @@ export function createNotStartedError(
 /** @param code the exit code, or null if the command was killed by a signal */
 export const commandFailed = (login: string, code: number | null, stderr: string): AppError => {
   const errorOutput = stderr.trim().slice(-2000)
-  const last = errorOutput.split('\n').at(-1)?.trim() ?? ''
+  const lines = errorOutput.split('\n')
+  // apt prints the cause in its first error line, and only a summary in the last.
+  const cause = (lines.find((line) => line.startsWith('E: ')) ?? lines.at(-1))?.trim() ?? ''
   const outcome = code === null ? 'was killed by a signal' : `exited with status ${code}`
   return new AppError(
     'host.commandFailed',
-    `A command on ${login} ${outcome}${last === '' ? '.' : `: ${last.replace(/\.$/, '')}.`}`,
+    `A command on ${login} ${outcome}${cause === '' ? '.' : `: ${cause.replace(/\.$/, '')}.`}`,
     {
       details: { login, code, said: errorOutput },
     },

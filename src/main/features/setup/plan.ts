@@ -1,11 +1,17 @@
 // Plans the setup steps in display order, with their dependencies and equivalent Docker commands. Join tokens
 // are always masked.
 import { joinCommand, maskedToken } from '../../../shared/actions/cluster.ts'
-import { isPortRestriction, type Repair, type SetupStep } from '../../../shared/model/setup.ts'
+import {
+  isPortRestriction,
+  NETWORK_TEST_TITLE,
+  type Repair,
+  type SetupStep,
+} from '../../../shared/model/setup.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { allowCommand, restrictCommands } from './firewallPlan.ts'
 import { overlayOptions } from './overlayOptions.ts'
 import type { RunSpec, MachineSpec } from './setupDocument.ts'
+import { DEFAULT_POOL } from './addressPools.ts'
 
 export interface PlannedStep extends SetupStep {
   readonly id: string
@@ -101,8 +107,7 @@ export function planSteps(
     id: 'verify',
     kind: 'verify',
     machineId: null,
-    title:
-      spec.verifyImage === null ? 'Check that all nodes are ready' : 'Test the network between all nodes',
+    title: spec.verifyImage === null ? 'Check that all nodes are ready' : NETWORK_TEST_TITLE,
     commands: verifyCommands(spec),
     needs: joinStepIds,
   })
@@ -131,13 +136,12 @@ export function planSteps(
   return steps
 }
 
-const defaultPool = '10.0.0.0/8'
 const DEFAULT_SUBNET_BITS = 24
 const DEFAULT_DATA_PATH_PORT = 4789
 
 /** Docker ignores a subnet size without a pool, so a custom size needs the default pool passed explicitly. */
 export function poolsOf({ addressPools, subnetSize }: RunSpec['options']): readonly string[] {
-  return addressPools.length === 0 && subnetSize !== DEFAULT_SUBNET_BITS ? [defaultPool] : addressPools
+  return addressPools.length === 0 && subnetSize !== DEFAULT_SUBNET_BITS ? [DEFAULT_POOL] : addressPools
 }
 
 function initCommands({ options }: RunSpec, { address }: MachineSpec): string[] {

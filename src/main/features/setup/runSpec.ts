@@ -5,6 +5,7 @@ import { findReducedMtu } from './overlayOptions.ts'
 import { hostOf, notReadyError, validateAssignments, assertReady, type ReadinessInput } from './readiness.ts'
 import { recommendManagers } from './recommendManagers.ts'
 import type { RunSpec, MachineSpec } from './setupDocument.ts'
+import { recommendPools } from './addressPools.ts'
 
 type RoleInput = Pick<ReadinessInput, 'choices' | 'localChecks' | 'existing'>
 
@@ -88,11 +89,24 @@ function previousAddresses({ choices, localChecks, previous }: AddressInput): Re
 const factsOf = (checks: readonly MachineCheck[], id: string): MachineCheck['facts'] =>
   checks.find(({ machineId }) => machineId === id)?.facts ?? null
 
-/** Network settings cannot change after the swarm is created. */
-function optionsOf({ kind, choices: { options }, previous }: RunSpecInput): RunSpec['options'] {
-  if (kind !== 'new' || previous === null || previous.swarmId === null) return options
-  const { addressPools, subnetSize, dataPathPort } = previous.options
-  return { ...options, addressPools, subnetSize, dataPathPort }
+/** Recommends an address pool unless the user chose one. Network settings cannot change after the swarm is created. */
+export function optionsOf(
+  input: Pick<RunSpecInput, 'kind' | 'choices' | 'localChecks' | 'previous'>,
+): RunSpec['options'] {
+  const { kind, choices, localChecks, previous } = input
+  const { options, machines } = choices
+  if (kind !== 'new') return options
+  if (previous !== null && previous.swarmId !== null) {
+    const { addressPools, subnetSize, dataPathPort } = previous.options
+    return { ...options, addressPools, subnetSize, dataPathPort }
+  }
+  if (options.addressPools.length > 0) return options
+  const facts = machines.map(({ id }) => factsOf(localChecks, id))
+  // Check results are lost on restart, so a resumed run keeps its pool.
+  if (previous !== null && facts.includes(null))
+    return { ...options, addressPools: previous.options.addressPools }
+  const used = facts.flatMap((each) => each?.subnets ?? [])
+  return { ...options, addressPools: recommendPools(used, options.subnetSize) }
 }
 
 /** Throws `setup.notReady` with the field to fix. */

@@ -8,7 +8,7 @@ import { machinesWithoutSecret } from './draftSecrets.ts'
 import { MachineHosts } from './machineHosts.ts'
 import type { ReadinessInput } from './readiness.ts'
 import { repairsOf } from './repairs.ts'
-import { addressesOf, plansOf, type RunSpecInput } from './runSpec.ts'
+import { addressesOf, optionsOf, plansOf, type RunSpecInput } from './runSpec.ts'
 import type { SetupDeps } from './setupDeps.ts'
 import type { SetupState } from './setupState.ts'
 
@@ -120,7 +120,7 @@ export class SetupChecks {
   }
 
   #checkContext(): CheckContext {
-    const { choices, scene: spec } = this.#state.document
+    const { kind, choices, scene: spec } = this.#state.document
     const { localChecks, nodeAddresses } = this.checker
     const roles = { choices, localChecks, existing: this.#countExistingNodes() }
     const managers = [...plansOf(roles)].flatMap(([id, { role }]) => (role === 'manager' ? [id] : []))
@@ -128,7 +128,7 @@ export class SetupChecks {
       machineIds: choices.machines.map(({ id }) => id),
       addresses: addressesOf({ choices, localChecks, previous: spec, nodeAddresses }),
       managers: new Set(managers),
-      options: choices.options,
+      options: optionsOf({ kind, choices, localChecks, previous: spec }),
       partialSwarm:
         spec === null || spec.swarmId === null
           ? null

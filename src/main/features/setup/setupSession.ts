@@ -11,7 +11,7 @@ import { owners } from '../../core/store/secrets.ts'
 import { applyChoicesPatch, type ChoicesPatch } from './validateChoices.ts'
 import { saveSecret, saveSecrets, splitChoices } from './draftSecrets.ts'
 import { planSteps } from './plan.ts'
-import { addressesOf, recommendationOf, buildRunSpec, type RunSpecInput } from './runSpec.ts'
+import { addressesOf, optionsOf, recommendationOf, buildRunSpec, type RunSpecInput } from './runSpec.ts'
 import type { MachineSpec, SetupDocument } from './setupDocument.ts'
 import type { SetupDeps } from './setupDeps.ts'
 import { SetupChecks } from './setupChecks.ts'
@@ -51,6 +51,7 @@ export class SetupSession {
       reach: [...input.reach],
       recommendation: recommendationOf(input),
       places: getNamesAndAddresses(input),
+      addressPools: optionsOf(input).addressPools,
       repairs: input.repairs.filter(({ id: repair }) => !this.#checks.repaired.has(repair)),
       steps,
       notReady,

@@ -50,8 +50,22 @@ export class Setups {
       existing?.name ?? findUnusedName(clusters.all(), 'New swarm'),
       existing?.id ?? null,
     )
-    table.add(existing === null ? empty : await this.#withLoginOf(existing, empty))
+    table.add(
+      existing === null ? empty : await this.#withLoginOf(existing, this.#withTestImageOf(existing, empty)),
+    )
     return this.session(empty.id).setup
+  }
+
+  /** Reuses the image of the last successful network test, because the nodes may have no access to Docker Hub. */
+  #withTestImageOf({ id }: Connection, document: SetupDocument): SetupDocument {
+    const tested = this.#deps.table
+      .all()
+      .findLast(
+        ({ connectionId, ended, choices }) =>
+          connectionId === id && ended === 'done' && choices.verifyImage !== null,
+      )
+    const { verifyImage } = (tested ?? document).choices
+    return { ...document, choices: { ...document.choices, verifyImage } }
   }
 
   /** Uses the connection's SSH account as the default, because new servers usually have the same account. */

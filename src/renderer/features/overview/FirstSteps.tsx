@@ -8,12 +8,13 @@ import { pinnedImage } from '../../../shared/imageTags.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { portAddress } from '../../../shared/network/portAddress.ts'
 import { address } from '../../api/addresses.ts'
-import type { ClusterSnapshot } from '../../api/cluster.ts'
+import { useOperations, type ClusterSnapshot } from '../../api/cluster.ts'
 import { Panel } from '../../ui/Panel.tsx'
 import { serviceStatus } from '../../ui/status.ts'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { RebuildButton } from '../backups/rebuild/RebuildButton.tsx'
+import { NETWORK_TEST_TITLE } from '../../../shared/model/setup.ts'
 import classes from './Overview.module.css'
 
 /** nginx is small and serves a page without any configuration. */
@@ -45,6 +46,7 @@ export function FirstSteps({ state }: { readonly state: ClusterSnapshot }) {
       action={<RebuildButton size="xs" />}
       flush
     >
+      <SetupResult connectionId={connection.id} />
       <ul className={classes.firstSteps}>
         <Step title="Deploy a stack" sentence="From a template, your Compose file, or Git.">
           <Button component={Link} to={address.newStack(connection.id)}>
@@ -68,6 +70,23 @@ export function FirstSteps({ state }: { readonly state: ClusterSnapshot }) {
         )}
       </ul>
     </Panel>
+  )
+}
+
+/** Repeats the result of the setup's network test, because the wizard closes as soon as it finishes. */
+function SetupResult({ connectionId }: { readonly connectionId: string }) {
+  const test = useOperations()
+    .find(
+      (each) =>
+        each.connectionId === connectionId &&
+        each.action.kind === 'swarm.addMachines' &&
+        each.state === 'converged',
+    )
+    ?.steps.find(({ title }) => title === NETWORK_TEST_TITLE)
+  return test === undefined ? null : (
+    <p className={classes.setupResult}>
+      <b>Setup result:</b> {test.detail}.
+    </p>
   )
 }
 

@@ -5,11 +5,11 @@ import { hexagonPath } from '../../ui/hexagon.ts'
 import { useStartSetup } from './useStartSetup.ts'
 import classes from '../welcome/WelcomePage.module.css'
 
-/** @param isFirst true if no cluster is saved yet. The page then emphasizes the demo button instead of this banner. */
+/** @param isFirst true if no cluster is saved yet. The page then emphasizes this banner. */
 export function NewSwarmBanner({ isFirst = false }: { readonly isFirst?: boolean }) {
   const { start, busy } = useStartSetup()
   return (
-    <section className={classes.hero}>
+    <section className={classes.hero} data-first={isFirst || undefined}>
       <svg
         className={classes.heroMark}
         width="96"
@@ -36,7 +36,6 @@ export function NewSwarmBanner({ isFirst = false }: { readonly isFirst?: boolean
       <div className={classes.heroActions}>
         <Button
           size="md"
-          {...(isFirst ? { variant: 'default' } : {})}
           loading={busy}
           rightSection={<IconArrowRight size={15} stroke={1.8} aria-hidden />}
           onClick={() => void start()}

@@ -3,7 +3,7 @@ import type { Operation } from '../../../shared/model/operation.ts'
 import type { Setup } from '../../../shared/model/setup.ts'
 import { formatList, formatPlural } from '../../ui/format.ts'
 import type { UnknownKey } from './check/hostKeys.ts'
-import { acceptKey, machineState } from './check/machineState.ts'
+import { acceptKey, countChecked, machineState } from './check/machineState.ts'
 import type { SecretPrompt } from './check/secretPrompts.ts'
 
 export interface Headline {
@@ -36,7 +36,7 @@ export function checkHeadline(
   const { machines } = setup.choices
   const total = machines.length
   const states = machines.map(({ id }) => ({ id, ...machineState(setup, id) }))
-  const checkedCount = states.filter(({ check }) => check?.state === 'done' && check.facts !== null).length
+  const checkedCount = countChecked(setup)
   const isChecking = states.some((each) => each.isChecking)
   const isProbing = setup.reach.some(({ state }) => state === 'waiting' || state === 'probing')
   const sentence =
@@ -62,7 +62,11 @@ export function checkHeadline(
     )
   }
   if (checkedCount < total) return headline(checked === '' ? 'No servers have been checked yet.' : checked)
-  return headline(total === 1 ? 'The server can join.' : `All ${total} servers can join.`)
+  const hasOverlap = states.some(({ open }) => open.some(({ about }) => about === 'subnets'))
+  const subject = total === 1 ? 'The server' : `All ${total} servers`
+  return headline(
+    `${subject} can join${hasOverlap ? ', but the swarm’s address pool overlaps another network' : ''}.`,
+  )
 }
 
 export function runHeadline({ state, kind, choices }: Setup, operation: Operation | null): Headline {

@@ -49,9 +49,9 @@ export function WelcomePage() {
         )}
         {isFirstRun && isAdmin && (
           <>
-            <DemoInvitation isFirst />
             <NewSwarmBanner isFirst />
             <SetupList />
+            <DemoInvitation isFirst />
           </>
         )}
         {list !== null && list.length > 0 && (
@@ -83,7 +83,7 @@ function DemoInvitation({ isFirst: isFirstRun = false }: { readonly isFirst?: bo
   const dialogs = useConnectionDialogs()
   const { openDemo, busy } = useOpenDemo()
   return (
-    <section className={classes.hero} data-first={isFirstRun || undefined}>
+    <section className={classes.hero}>
       <svg
         className={classes.heroMark}
         width="96"
@@ -111,7 +111,7 @@ function DemoInvitation({ isFirst: isFirstRun = false }: { readonly isFirst?: bo
       <div className={classes.heroActions}>
         <Button
           size="md"
-          {...(isFirstRun ? {} : { variant: 'default' })}
+          variant="default"
           loading={busy}
           rightSection={<IconArrowRight size={15} stroke={1.8} aria-hidden />}
           onClick={() => void openDemo()}

@@ -129,6 +129,8 @@ export class CrossChecker {
     }
     const dataPathPort = this.#existingSwarm?.dataPathPort ?? current.options.dataPathPort
     await probes.reach(machines, { dataPathPort }, onProbe, signal)
+    // The user may have changed the address pools during the test.
+    if (!signal.aborted) this.#compare(checks)
   }
 
   #compare(checks: readonly MachineCheck[]): void {
@@ -138,6 +140,7 @@ export class CrossChecker {
       members: new Set([...(this.#existingSwarm?.nodeIds ?? []), ...(current.partialSwarm?.nodeIds ?? [])]),
       addressPools: current.options.addressPools,
       subnetSize: current.options.subnetSize,
+      ...this.#existingSwarm?.pools,
       addresses: current.addresses,
       memberMtus: this.members.flatMap(({ facts, address }) => mtuAt(facts, address) ?? []),
     })

@@ -6,6 +6,7 @@ import { getNodeAddress } from '../../../core/nodeLinks/knownNodes.ts'
 import { readClusterInfo } from '../../../core/state/read/info.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
 import type { Probes } from '../probe/probes.ts'
+import type { PoolOptions } from '../addressPools.ts'
 
 /** A node that is already in the swarm. */
 export interface Member {
@@ -21,6 +22,7 @@ export interface Member {
 export interface ExistingSwarm {
   readonly swarmId: string
   readonly dataPathPort: number
+  readonly pools?: PoolOptions
   readonly nodeIds: readonly string[]
   /** Advertised addresses of the nodes, even those that Swarmdeck cannot connect to. Excludes nodes that this setup added. */
   readonly addresses: readonly string[]
@@ -68,6 +70,7 @@ export async function readExistingSwarm(
   return {
     swarmId: info.swarmId,
     dataPathPort: info.dataPathPort || 4789,
+    pools: { addressPools: info.defaultAddressPool, subnetSize: info.subnetSize || 24 },
     nodeIds: nodes.map(({ id }) => id),
     addresses: others.map(getNodeAddress).filter((address) => address !== ''),
     members: members.filter((member) => member !== null),

@@ -116,6 +116,10 @@ export class MachineChecker {
     this.#jobs.get(machineId)?.abort(stoppedError())
     const job = new AbortController()
     this.#jobs.set(machineId, job)
+    // sshd keeps refusing commands on the old connection after an expired password is changed.
+    const wasExpired =
+      this.#results.get(machineId)?.findings.some(({ error }) => error?.code === 'ssh.passwordExpired') ===
+      true
     const previousFacts = this.#results.get(machineId)?.facts ?? null
     const step = 'Queued'
     let current: MachineCheck = {
@@ -138,7 +142,7 @@ export class MachineChecker {
       release = await this.#slots.acquire(job.signal)
       update({ state: 'checking', step: 'Logging in' })
       // Log in again, in case the user was added to the docker or sudo group since the last check.
-      if (previousFacts?.docker.permitted === false || previousFacts?.root === 'none')
+      if (wasExpired || previousFacts?.docker.permitted === false || previousFacts?.root === 'none')
         this.#deps.resetConnection(machineId)
       const host = this.#deps.host(machineId)
       const onStep = (step: string): void => update({ step })

@@ -123,17 +123,17 @@ describe('comparing servers', () => {
     )
   })
 
-  const at = (address: string): MachineCheck =>
-    check('m1', {}, { addresses: [{ address, interface: 'eth0', mtu: 1500, defaultRoute: true }] })
-  it('warns if the overlay address pool overlaps the server network', () => {
-    expect(findingFor([at('10.0.0.5')], 'm1', 'address')).toMatchObject({ severity: 'warning' })
-    expect(findingFor([at('10.0.0.5')], 'm1', 'address')?.text).toContain('10.0.0.0/20')
-    expect(findingFor([at('10.20.0.5')], 'm1', 'address')?.severity).toBe('fine')
-    expect(
-      findingFor([at('10.0.0.5')], 'm1', 'address', { targetSwarmId: null, addressPools: ['172.30.0.0/16'] })
-        ?.severity,
-    ).toBe('fine')
-    expect(findingFor([at('10.0.0.5')], 'm1', 'address', { targetSwarmId: 'c1' })?.severity).toBe('fine')
+  it.each([
+    ['10.0.0.7/24', false, {}, 'warning'],
+    ['10.20.0.5/24', false, {}, undefined],
+    ['10.0.0.7/24', false, { addressPools: ['172.30.0.0/16'] }, undefined],
+    ['10.0.0.7/24', false, { targetSwarmId: 'c1' }, undefined],
+    ['10.0.1.0/24', true, {}, 'blocking'],
+    ['10.0.0.0/24', true, { targetSwarmId: 'c1' }, 'blocking'],
+    ['10.0.9.0/24', true, { targetSwarmId: 'c1' }, 'warning'],
+  ])('compares %s (Docker network: %s) with the pool of %j', (subnet, isDocker, context, severity) => {
+    const checks = [check('m1', {}, { subnets: [{ subnet, name: 'office', isDocker }] })]
+    expect(findingFor(checks, 'm1', 'subnets', { targetSwarmId: null, ...context })?.severity).toBe(severity)
   })
 
   it('blocks an IPv6 address if Docker is too old for overlay networks over IPv6', () => {

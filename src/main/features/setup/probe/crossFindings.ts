@@ -4,7 +4,7 @@ import { clockFinding, CLOCK_WARNING_MS, type ReferenceClock } from './findings/
 import { formatSystem } from './findings/login.ts'
 import { formatDockerVersion } from './findings/docker.ts'
 import { passed, warning, type FindingTopic, type RemedyTarget } from './findings/finding.ts'
-import { compareAddresses, uniqueAddresses } from './findings/addressConflicts.ts'
+import { compareAddresses, subnetFindings, uniqueAddresses } from './findings/addressConflicts.ts'
 import { identityFinding } from './findings/identity.ts'
 import { hostnameFinding, mtuAt, mtuFinding, renameRemedy } from './findings/network.ts'
 import { swarmFinding, extractSwarmError } from './findings/swarm.ts'
@@ -45,6 +45,7 @@ export function compareMachines(
           compareHostnames(peer, others),
           clockFinding(peer, peer.facts, reference),
           compareAddresses(peer, peers, context),
+          ...subnetFindings(peer, context),
           mtuFinding(peer, peer.facts, smallest, advertised(peer)),
         ],
       ] as const

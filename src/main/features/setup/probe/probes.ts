@@ -14,7 +14,7 @@ export interface ComparisonContext {
   readonly targetSwarmId: string | null
   /** Node IDs of the target swarm, if known. A worker may not know its swarm ID, but always knows its node ID. */
   readonly members?: ReadonlySet<string>
-  /** The pools for a new swarm's networks. Docker's default applies if omitted or empty. */
+  /** The pools for the swarm's networks. Docker's default applies if omitted or empty. */
   readonly addressPools?: readonly string[]
   /** The prefix length of each network. Defaults to 24. */
   readonly subnetSize?: number

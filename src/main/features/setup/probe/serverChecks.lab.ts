@@ -52,6 +52,12 @@ describe.skipIf(!canStartLab || noBase('bare', 'sid') !== null)('server checks, 
     ])
   })
 
+  it('report an expired password when connecting to Docker', async () => {
+    await lab.exec('node2', 'chage', '-d', '0', 'guest')
+    const engine = openProbes().host('node2', 'guest').engine(neverAborted)
+    await expect(engine).rejects.toMatchObject({ code: 'ssh.passwordExpired' })
+  })
+
   it('use the SSH password for sudo', async () => {
     expect(await openProbes().finding('node4', 'root', 'guest')).toMatchObject({
       severity: 'warning',

@@ -31,6 +31,7 @@ const authErrorCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'ssh.keyUnreadable',
   'ssh.keyUnsupported',
   'ssh.passphraseNeeded',
+  'ssh.passwordExpired',
   'ssh.secretNeeded',
   'docker.permission',
 ])

@@ -1,15 +1,14 @@
 // Rarely changed settings: address pools, data path port, autolock and the network test.
-import { Button, Checkbox, Select, Switch, TextInput } from '@mantine/core'
+import { Checkbox, Select, Switch, TextInput } from '@mantine/core'
 import type { ReactNode } from 'react'
 import { plainText } from '../../../ui/form/inputProps.ts'
 import { useFormState } from '../../../ui/form/useFormState.ts'
 import type { Validated } from '../../../ui/form/validation.ts'
-import { formatList } from '../../../ui/format.ts'
 import { StatusLabel } from '../../../ui/StatusLabel.tsx'
 import { CollapsiblePanel } from '../CollapsiblePanel.tsx'
 import { planOf, withPlan } from '../serverRoles.ts'
 import { useSetup } from '../setupContext.ts'
-import { findOverlappingAddresses, defaultPool, findFreePool, describePoolCapacity } from './addressPools.ts'
+import { defaultPool, describePoolCapacity } from './addressPools.ts'
 import { summarizeAdvanced, formOf, readForm, type AdvancedForm } from './advancedFields.ts'
 import classes from '../Setup.module.css'
 
@@ -39,20 +38,24 @@ export function AdvancedPanel() {
     setup.notReady?.field?.startsWith('choices.options') === true ? setup.notReady.message : null
   /** These settings cannot change after the swarm is created. */
   const isLocked = setup.inside.length > 0
+  const { addressPools = choices.options.addressPools } = setup
+  const recommendedPools = choices.options.addressPools.length === 0 ? addressPools.join(', ') : ''
   const subnet = Number(values.subnetSize)
   return (
     <CollapsiblePanel
       title="Advanced"
-      summary={summarizeAdvanced(choices, kind)}
+      summary={summarizeAdvanced({ ...choices, options: { ...choices.options, addressPools } }, kind)}
       forceOpen={
         Object.keys(errors).length > 0 ||
         optionsError !== null ||
         setup.notReady?.field?.endsWith('.advertise') === true
       }
       notice={
-        kind === 'new' &&
-        !isLocked && (
-          <OverlapWarning pools={values.pools} subnet={subnet} onPool={(pools) => edit({ pools })} />
+        recommendedPools !== '' && (
+          <p className={classes.poolNote}>
+            The swarm’s networks use {recommendedPools}, because Docker’s default range overlaps a network of
+            these servers.
+          </p>
         )
       }
     >
@@ -62,14 +65,14 @@ export function AdvancedPanel() {
             <TextInput
               label="Overlay address pools"
               description="Overlay networks connect services across all servers. Their subnets are allocated from these ranges."
-              placeholder={`Default: ${defaultPool}`}
+              placeholder={`Default: ${recommendedPools || defaultPool}`}
               disabled={isLocked}
               {...text('pools')}
             />
             <TextInput
               label="Subnet size"
               description={
-                describePoolCapacity(values.pools, subnet) ??
+                describePoolCapacity(values.pools || recommendedPools, subnet) ??
                 'The prefix length of each network. A smaller number means a larger network.'
               }
               inputMode="numeric"
@@ -125,34 +128,6 @@ export function AdvancedPanel() {
 const Row = ({ children }: { readonly children: ReactNode }) => (
   <div className={classes.fieldsRow}>{children}</div>
 )
-
-interface OverlapWarningProps {
-  readonly pools: string
-  readonly subnet: number
-  readonly onPool: (pool: string) => void
-}
-
-/** Warns if overlay subnets would overlap server addresses, which makes those servers unreachable from services. */
-function OverlapWarning({ pools, subnet, onPool }: OverlapWarningProps) {
-  const { setup, names } = useSetup()
-  const overlapping = findOverlappingAddresses(setup, pools, subnet)
-  if (overlapping.length === 0) return null
-  const serverNames = [...new Set(overlapping.map((each) => names.get(each.machineId) ?? each.address))]
-  const freePool = findFreePool(setup, subnet)
-  return (
-    <div className={classes.overlapWarning}>
-      <StatusLabel status="warn">
-        The swarm’s networks would overlap the addresses of{' '}
-        {serverNames.length > 3 ? `${serverNames.length} servers` : formatList(serverNames)}.
-      </StatusLabel>
-      {freePool !== null && (
-        <Button size="xs" variant="default" onClick={() => onPool(freePool)}>
-          Use {freePool} instead
-        </Button>
-      )}
-    </div>
-  )
-}
 
 /** Lets the user choose an advertise address for each server that has more than one address. */
 function Addresses({ names }: { readonly names: ReadonlyMap<string, string> }) {

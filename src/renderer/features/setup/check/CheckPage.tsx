@@ -23,6 +23,7 @@ import { MachineBlock } from './MachineBlock.tsx'
 import { findSecretPrompt } from './secretPrompts.ts'
 import { StepsPanel } from './StepsPanel.tsx'
 import { SwarmPanel } from './SwarmPanel.tsx'
+import { countChecked } from './machineState.ts'
 import classes from '../Setup.module.css'
 
 export function CheckPage() {
@@ -46,7 +47,7 @@ export function CheckPage() {
       : [],
   )
   const requiredInput = describeRequiredInput(names, keys, prompts)
-  const checkedCount = setup.checks.filter(({ state, facts }) => state === 'done' && facts !== null).length
+  const checkedCount = countChecked(setup)
   const isChecking = setup.checks.some(({ state }) => state !== 'done')
   return (
     <PageLayout

@@ -66,7 +66,7 @@ export function HostKeyPrompt({ keys }: { readonly keys: readonly UnknownKey[] }
         <Checkbox
           label={
             singleKey === null
-              ? `I verified that all ${keys.length} fingerprints match`
+              ? 'I verified that each server shows the fingerprint listed here'
               : `I verified that the fingerprint of ${singleKey.label} matches`
           }
           checked={request.busy}

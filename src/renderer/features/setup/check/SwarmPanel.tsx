@@ -32,7 +32,7 @@ export function SwarmPanel() {
       name: shortenAddress(names.get(id) ?? id),
       leader: id === firstManagerId,
       reachable: true,
-      note: setup.kind === 'join' ? 'joining' : 'follower',
+      note: setup.kind === 'join' ? 'joining' : 'manager',
     })),
   ]
   return (

@@ -1,5 +1,4 @@
 // Parses and validates a swarm's address pools, and calculates their capacity.
-import type { Setup } from '../../../../shared/model/setup.ts'
 import { formatCount } from '../../../ui/format.ts'
 
 export const defaultPool = '10.0.0.0/8'
@@ -51,36 +50,4 @@ export function describePoolCapacity(input: string, subnetSize: number): string 
   const networks = pools.reduce((sum, pool) => sum + 2 ** (subnetSize - pool.bits), 0)
   const addresses = 2 ** (32 - subnetSize) - 2
   return `Room for ${formatCount(networks)} ${networks === 1 ? 'network' : 'networks'} of ${formatCount(addresses)} addresses each.`
-}
-
-/** Docker allocates subnets from the start of the pool, so only the first ones are likely to be used. */
-const EARLY_SUBNET_COUNT = 256
-
-/** Each pool fits 256 networks of the default size. */
-const suggestedPools = ['10.200.0.0/16', '172.28.0.0/16', '10.96.0.0/16', '192.168.0.0/16']
-
-/** Returns a suggested pool that overlaps no server address, or null if there is none. */
-export const findFreePool = (setup: Setup, subnetSize: number): string | null =>
-  suggestedPools.find((each) => findOverlappingAddresses(setup, each, subnetSize).length === 0) ?? null
-
-/** Finds server addresses that fall within the first subnets of a pool. */
-export function findOverlappingAddresses(
-  setup: Setup,
-  input: string,
-  subnetSize: number,
-): readonly { readonly machineId: string; readonly address: string; readonly pool: string }[] {
-  const pools = effectivePools(input)
-  const size = 2 ** (32 - subnetSize)
-  return setup.checks.flatMap(({ machineId, facts }) =>
-    (facts?.addresses ?? []).flatMap(({ address }) => {
-      const numericAddress = parsePool(`${address}/32`)?.from
-      if (numericAddress === undefined) return []
-      const pool = pools.find(
-        (each) =>
-          numericAddress >= each.from &&
-          numericAddress <= Math.min(each.to, each.from + EARLY_SUBNET_COUNT * size - 1),
-      )
-      return pool === undefined ? [] : [{ machineId, address, pool: pool.text }]
-    }),
-  )
 }

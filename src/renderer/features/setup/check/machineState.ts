@@ -50,3 +50,10 @@ export function summarizePassed({ passed }: MachineState): string {
   const textOf = (about: Finding['about']) => passed.find((each) => each.about === about)?.text ?? ''
   return [textOf('ssh'), textOf('docker')].filter((each) => each !== '').join('; ')
 }
+
+/** Counts only the new servers. `checks` also lists the nodes of an existing swarm. */
+export const countChecked = ({ choices, checks }: Setup): number =>
+  checks.filter(
+    ({ machineId, state, facts }) =>
+      state === 'done' && facts !== null && choices.machines.some(({ id }) => id === machineId),
+  ).length

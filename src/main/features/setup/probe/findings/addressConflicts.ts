@@ -5,6 +5,8 @@ import { blocking, warning, type RemedyTarget } from './finding.ts'
 import { upgradeDockerRemedy } from './dockerPackages.ts'
 import { addressFinding } from './network.ts'
 import { isVersionBelow } from './version.ts'
+import { findPoolOverlaps } from '../../addressPools.ts'
+import { formatList } from '../../../../core/actions/consequence.ts'
 
 interface NamedMachine extends RemedyTarget {
   readonly name: string
@@ -22,9 +24,6 @@ export function uniqueAddresses(
   )
   return peer.facts.addresses.filter(({ address }) => !taken.has(address))
 }
-
-/** Swarm allocates subnets in order, so ingress and the first user networks take the start of the pool. */
-const EARLY_SUBNET_COUNT = 16
 
 /** The first Docker version that supports overlay networks over IPv6 (moby#46790). */
 const minIpv6OverlayVersion = '25.0'
@@ -63,33 +62,33 @@ export function compareAddresses(
       `${first.address} is also used by ${duplicates.map((each) => each.name).join(' and ')}; ${best.address} on ${best.interface} is unique`,
       'The other nodes need a unique address to reach this server. Advertise the unique address.',
     )
-  const pool = context.targetSwarmId === null ? findOverlappingRange(best.address, context) : null
-  if (pool !== null)
-    return warning(
-      'address',
-      `${best.address} is in ${pool}, the range that Swarm uses for its first networks`,
-      'Containers on overlay networks would be unable to reach servers in that range. Choose a different address pool for the swarm.',
-    )
   return own
 }
 
-/** Returns the first subnets of a pool as a CIDR range if they contain the address, and otherwise null. */
-function findOverlappingRange(address: string, context: ComparisonContext): string | null {
-  const value = ipv4ToNumber(address)
-  if (value === null) return null
-  const { addressPools = [], subnetSize = 24 } = context
-  for (const pool of addressPools.length === 0 ? ['10.0.0.0/8'] : addressPools) {
-    const [network = '', bits = ''] = pool.split('/')
-    const start = ipv4ToNumber(network)
-    if (start === null) continue
-    const size = Math.min(2 ** (32 - Number(bits)), EARLY_SUBNET_COUNT * 2 ** (32 - subnetSize))
-    if (value >= start && value < start + size) return `${network}/${32 - Math.log2(size)}`
-  }
-  return null
-}
+/** The ingress network and the network test take the first two subnets. */
+const SETUP_SUBNET_COUNT = 2
 
-function ipv4ToNumber(address: string): number | null {
-  const octets = address.split('.').map(Number)
-  if (octets.length !== 4 || octets.some((part) => !(part >= 0 && part <= 255))) return null
-  return octets.reduce((sum, part) => sum * 256 + part, 0)
+export function subnetFindings({ facts }: NamedMachine, context: ComparisonContext): Finding[] {
+  const isNewSwarm = context.targetSwarmId === null
+  // An existing swarm's pool cannot change, so only networks that the user can recreate are reported.
+  const used = (facts.subnets ?? []).filter(({ isDocker }) => isDocker || isNewSwarm)
+  const overlaps = findPoolOverlaps(used, context)
+  if (overlaps.length === 0) return []
+  const bridges = overlaps.filter(({ isDocker }) => isDocker)
+  const firstPool = { ...context, addressPools: context.addressPools?.slice(0, 1) ?? [] }
+  const failsSetup =
+    (isNewSwarm || facts.swarm.state !== 'active') &&
+    findPoolOverlaps(bridges, firstPool, SETUP_SUBNET_COUNT).length > 0
+  const names = overlaps.map(({ subnet, name, isDocker }) =>
+    isDocker ? `the Docker network ${name} (${subnet})` : `${subnet} on ${name}`,
+  )
+  const effect =
+    bridges.length > 0
+      ? 'Docker rejects tasks on this server if their network overlaps a local Docker network.'
+      : 'Containers would be unable to reach hosts in that range.'
+  const advice = isNewSwarm
+    ? 'Enter another address pool under Advanced. The pool cannot be changed later.'
+    : 'Remove the local network with docker network rm, and recreate it with another subnet.'
+  const text = `The swarm’s address pool overlaps ${formatList(names)}`
+  return [(failsSetup ? blocking : warning)('subnets', text, `${effect} ${advice}`)]
 }

@@ -95,7 +95,7 @@ export function kernelFinding(inspection: Inspection): Finding {
     return warning(
       'kernel',
       ipvsMissingText,
-      'Published ports work only in host mode, and service discovery works only with DNS round robin (endpoint mode dnsrr).',
+      'The server can join, but it cannot forward traffic to services. Its published ports work only with mode: host, and its containers reach a service by name only if that service has endpoint_mode: dnsrr.',
       moduleRemedies(target, facts, 'ip_vs'),
     )
   const unknownModules = [

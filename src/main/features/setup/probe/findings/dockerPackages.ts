@@ -1,10 +1,18 @@
 // Installs Docker from the distribution's packages if they are recent enough, and otherwise with Docker's
 // install script. Only the Debian commands have been tested. The others follow each distribution's docs.
-import type { MachineFacts, Remedy } from '../../../../../shared/model/setup.ts'
+import type { Finding, MachineFacts, Remedy } from '../../../../../shared/model/setup.ts'
 import { getOsFamily, type OsFamily } from '../../../../core/hosts/osFamily.ts'
-import { rootRemedy, manualRemedy, type RemedyTarget } from './finding.ts'
+import {
+  blocking,
+  rootRemedy,
+  manualRemedy,
+  toRemedyTarget,
+  type Inspection,
+  type RemedyTarget,
+} from './finding.ts'
 import { dockerService } from './dockerServiceCommands.ts'
 import { isVersionBelow } from './version.ts'
+import { shellLine } from '../../../../../shared/text/shellQuote.ts'
 
 const script = 'curl -fsSL https://get.docker.com | sh'
 
@@ -75,3 +83,28 @@ export const upgradeDockerRemedy = (target: RemedyTarget): Remedy =>
     commands: [script],
     note: 'Update the system first. If that does not upgrade Docker, remove the distribution’s packages and run this script to install the official ones. Containers stop during the upgrade.',
   })
+
+/** The fix is manual, because only the user knows which entry is correct and what else the file provides. */
+export function packageFindings(inspection: Inspection): Finding[] {
+  const { aptError, aptFiles, facts } = inspection.reading
+  if (aptError === '' || facts.docker.installed) return []
+  const file = aptFiles.at(-1)
+  // The URL of a private repository can contain a password.
+  const cause = aptError.replaceAll(/\/\/\S*@/g, '//').replace(/\.$/, '')
+  const location = file === undefined ? '/etc/apt' : aptFiles.join(' and ')
+  return [
+    blocking(
+      'packages',
+      'Docker cannot be installed, because apt cannot read its sources',
+      `Check ${location}. apt reports: ${cause}.`,
+      [
+        manualRemedy(toRemedyTarget(inspection), {
+          id: 'packages.sources',
+          label: 'Correct the apt sources',
+          commands: [file === undefined ? 'apt edit-sources' : shellLine(['editor', file]), 'apt-get update'],
+          note: 'Run this as root, and remove the invalid or duplicate entry. Then choose Check again.',
+        }),
+      ],
+    ),
+  ]
+}

@@ -87,7 +87,7 @@ export function rootFinding(inspection: Inspection): Finding {
       : sudoPasswordMessages[passwordState]
   const text = `${facts.login} cannot become root: ${cause}`
   const reason =
-    'Without root access, Swarmdeck can detect problems but cannot fix them or read firewall rules.'
+    'You can continue without root access, but Swarmdeck cannot apply fixes or read firewall rules on this server.'
   const found = warning('root', text, reason, [
     manualRemedy(toRemedyTarget(inspection), {
       id: 'root.sudo',

@@ -18,6 +18,8 @@ import type { InspectionResult } from '../probes.ts'
 import { queryEngine, getSwarmError, withEngine } from './engineStatus.ts'
 import { parseMachine } from './parseMachine.ts'
 import type { MachineReading } from './machineReading.ts'
+import { withDockerSubnets } from './usedSubnets.ts'
+import { packageFindings } from '../findings/dockerPackages.ts'
 
 const INSPECT_TIMEOUT_MS = 25_000
 const DEFAULT_DATA_PATH_PORT = 4789
@@ -45,7 +47,9 @@ export async function inspectMachine(
       engine,
       openPorts: ports?.open,
     }
-    return { facts: reading.facts, findings: findingsOf(inspection) }
+    const facts =
+      engine.kind === 'fails' ? reading.facts : await withDockerSubnets(reading.facts, host, deadline)
+    return { facts, findings: findingsOf(inspection) }
   } catch (error) {
     signal.throwIfAborted()
     if (deadline.aborted) return { facts: null, findings: [timeoutFinding(host)] }
@@ -93,6 +97,7 @@ export function findingsOf(inspection: Inspection): Finding[] {
     system,
     rootFinding(inspection),
     ...dockerFindings(inspection),
+    ...packageFindings(inspection),
     swarmFinding(target, facts, { targetSwarmId: null }, getSwarmError(engine)),
     hostnameFinding(target, facts),
     clockFinding(target, facts),
@@ -187,6 +192,22 @@ if [ -z "$root" ]; then root=/var/lib/docker; fi
 # The node certificate identifies the swarm and the node, even if Docker is stopped. The key is never read.
 $R cat "$root/swarm/certificates/swarm-node.crt" | each certificate
 
+# Installing Docker needs valid apt sources. The indextargets command parses them without using the network.
+if has apt-get && ! has dockerd; then
+  errors=$($R apt-get indextargets --no-release-info 2>&1 >/dev/null | sed -n 's/^E: //p')
+  case $errors in *'list of sources could not be read'*)
+    error=$(printf '%s\n' "$errors" | head -n 1)
+    say aptError "$error"
+    url=$(printf '%s\n' "$error" | sed -n 's|.* regarding source [a-z+]*:/*\([^ ]*[^ /]\).*|\1|p')
+    for f in /etc/apt/sources.list /etc/apt/sources.list.d/*.list /etc/apt/sources.list.d/*.sources; do
+      case "$error " in
+        *" $f "*) say aptFile "$f";;
+        *) if [ -n "$url" ] && grep -v '^[[:space:]]*#' "$f" | grep -qF -e "$url"; then say aptFile "$f"; fi;;
+      esac
+    done;;
+  esac
+fi
+
 # Free space on the file system of the data root, or of its nearest existing parent.
 dir=$root
 while [ ! -d "$dir" ] && [ "$dir" != / ]; do dir=$(dirname "$dir"); done
@@ -194,6 +215,7 @@ df -Pk "$dir" | tail -n 1 | each disk
 
 # Addresses, default routes and MTUs.
 ip -o addr show | each addr
+ip -4 route show | head -n 200 | each subnetRoute
 grep -i '^[^[:space:]]*[[:space:]]*00000000[[:space:]]' /proc/net/route | each route
 grep '^00000000000000000000000000000000 00 ' /proc/net/ipv6_route | grep -v ' lo$' | each route6
 for d in /sys/class/net/*; do

@@ -10,6 +10,10 @@ export interface MachineReading {
   /** Empty unless sudo failed. */
   readonly sudoError: string
   readonly remoteAccess: RemoteAccess
+  /** Empty unless Docker is missing and apt cannot read its sources. */
+  readonly aptError: string
+  /** The source files that cause `aptError`. */
+  readonly aptFiles: readonly string[]
   /** True if the `docker` command is Podman's compatibility wrapper. */
   readonly podman: boolean
   /** True if the Docker CLI is installed but dockerd is not. */

@@ -5,6 +5,7 @@ import { parseRemoteAccess } from '../../../../core/hosts/remoteAccess.ts'
 import { ScriptLines } from '../../../../core/hosts/scriptLines.ts'
 import { parseAddresses } from '../../../../core/hosts/serverAddresses.ts'
 import type { MachineReading } from './machineReading.ts'
+import { parseSubnets } from './usedSubnets.ts'
 
 export function parseMachine(output: string): MachineReading {
   const lines = new ScriptLines(output)
@@ -46,6 +47,7 @@ export function parseMachine(output: string): MachineReading {
       swarm: { state: installed || member.nodeId !== null ? 'unknown' : 'inactive', ...member },
       clockOffsetMs: null,
       addresses: parseAddresses(lines),
+      subnets: parseSubnets(lines),
       modules: modulesOf(lines.all('module')),
       firewall: firewallOf(lines),
       ...(lines.has('portRules') ? { hasPortRules: true } : {}),
@@ -54,6 +56,8 @@ export function parseMachine(output: string): MachineReading {
     system: lines.first('system'),
     sudoError: lines.first('sudo'),
     remoteAccess: parseRemoteAccess(lines),
+    aptError: lines.first('aptError'),
+    aptFiles: lines.all('aptFile'),
     podman,
     isDaemonMissing: command && !installed,
     snap,

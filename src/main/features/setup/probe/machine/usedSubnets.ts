@@ -1,0 +1,46 @@
+// Lists the IPv4 ranges that a server already uses: its addresses, its routes and its local Docker networks.
+import type { MachineFacts } from '../../../../../shared/model/setup.ts'
+import { isWithin, parseSubnet } from '../../../../../shared/network/subnets.ts'
+import type { Host } from '../../../../core/hosts/host.ts'
+import type { ScriptLines } from '../../../../core/hosts/scriptLines.ts'
+import { listNetworks } from '../../../../core/state/read/networks.ts'
+
+type UsedSubnets = NonNullable<MachineFacts['subnets']>
+
+/** A VPN replaces the default route with wider routes, such as 0.0.0.0/1. Those do not describe a network. */
+const MIN_PREFIX_BITS = 8
+
+export function parseSubnets(lines: ScriptLines): UsedSubnets {
+  const matches = [
+    ...lines.all('addr').map((line) => /^\d+:\s+(?<name>[^\s@]+)\S*\s+inet\s+(?<range>\S+)/.exec(line)),
+    ...lines.all('subnetRoute').map((line) => /^(?<range>[\d./]+) .*?\bdev (?<name>\S+)/.exec(line)),
+  ]
+  return withoutRepeats(
+    matches.flatMap((match) => {
+      const { name = '', range = '' } = match?.groups ?? {}
+      const subnet = range.includes('/') ? range : `${range}/32`
+      return (parseSubnet(subnet)?.prefix ?? 0) < MIN_PREFIX_BITS ? [] : [{ subnet, name, isDocker: false }]
+    }),
+  )
+}
+
+/** Adds Docker's names for its bridges, and networks that have no address on the host, such as macvlan. */
+export async function withDockerSubnets(
+  facts: MachineFacts,
+  host: Host,
+  signal: AbortSignal,
+): Promise<MachineFacts> {
+  try {
+    const local = (await listNetworks(await host.engine(signal), signal))
+      .filter(({ scope }) => scope === 'local')
+      .flatMap(({ name, subnets }) => subnets.map((subnet) => ({ subnet, name, isDocker: true })))
+    return { ...facts, subnets: withoutRepeats([...local, ...(facts.subnets ?? [])]) }
+  } catch {
+    signal.throwIfAborted()
+    // The bridges are still listed under their interface names.
+    return facts
+  }
+}
+
+const withoutRepeats = (all: UsedSubnets): UsedSubnets =>
+  all.filter(({ subnet }, index) => !all.slice(0, index).some((earlier) => isWithin(subnet, earlier.subnet)))
