@@ -24,7 +24,7 @@ export class StackScreen {
     this.files = main.getByRole('region', { name: 'Files' })
     this.problems = main.getByRole('region', { name: 'Problems' })
     this.summary = main.getByRole('status', { name: 'Plan summary' })
-    this.prune = main.getByRole('checkbox', { name: 'Prune services not in the file' })
+    this.prune = main.getByRole('checkbox', { name: 'Remove services not in the file' })
     this.outcome = page.locator('[data-state][role=status]')
     this.revisions = main.getByRole('table', { name: /^Revisions of / })
   }

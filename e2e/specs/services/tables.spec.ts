@@ -78,7 +78,7 @@ test('a stack groups its services and networks', async ({ cluster, docker, swarm
   await expect(screen.table('Services of shop').rows).toContainText(['shop_api', 'shop_front'])
   await screen.fact('Networks').getByRole('link').click()
   const network = screen.table('Networks').row('shop_back')
-  await expect(network).toContainText('shop_api, shop_front')
+  await expect(network).toContainText('2 services')
   const inspected = await docker.inspect('network', 'shop_back')
   await expect(network).toContainText(inspected.IPAM.Config[0].Subnet)
   await screen.go('Services')

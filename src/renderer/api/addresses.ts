@@ -38,6 +38,8 @@ export const address = {
     clusterPath(connectionId, 'stacks', stack, 'metrics'),
   stackHistory: (connectionId: string, stack: string) =>
     clusterPath(connectionId, 'stacks', stack, 'history'),
+  stackDraft: (connectionId: string, step: 'edit' | 'plan' = 'edit') =>
+    `${clusterPath(connectionId, 'stacks', '+new')}?step=${step}`,
   newStack: (connectionId: string) => clusterPath(connectionId, 'stacks', '+new'),
   /** The template catalog, optionally with a template selected. */
   templates: (connectionId: string, template?: string) =>

@@ -251,7 +251,12 @@ export const changeApp = describeAction(
   }),
   {
     verb: () => 'Change settings of',
-    labels: ({ app }) => onService(app, `Changing settings of ${app}`, 'change settings'),
+    labels: ({ app, asksCertificates }) =>
+      onService(
+        app,
+        asksCertificates ? `Requesting a certificate for ${app}` : `Changing settings of ${app}`,
+        'change settings',
+      ),
     commands: () => [],
     withoutSecrets: maskSecretFields,
   },

@@ -1,12 +1,14 @@
 // Details of one network. The list is part of the live cluster state, and changes go through actions.
 import { z } from 'zod'
-import { networkDetails } from '../model/network.ts'
+import { network as networkSchema, networkDetails } from '../model/network.ts'
 import { onConnection } from './cluster.ts'
 import { query } from './define.ts'
 import { scopedByField } from './stackRules.ts'
 import { toStackResources, serviceOfTask } from '../access/stackScope.ts'
 
 export const networksContract = {
+  /** The networks that exist only on one node, such as its bridges. */
+  local: query(onConnection.extend({ nodeId: z.string().min(1).max(64) }), z.array(networkSchema)),
   /** By ID or name. Includes the containers on every connected node. Errors: `engine.notFound`. */
   get: query(onConnection.extend({ network: z.string().min(1) }), networkDetails, {
     stacks: {

@@ -288,6 +288,8 @@ export const planFinding = z.object({
   newName: newObjectName.optional(),
   /** Removing these ports from the files resolves the finding. */
   unpublish: servicePorts.optional(),
+  /** The keys of the services in the files that can be fixed with `endpoint_mode: dnsrr`. */
+  dnsrrServices: z.array(z.string()).optional(),
   /** Creating this volume resolves the finding. */
   newVolume: z
     .object({

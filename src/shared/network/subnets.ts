@@ -93,3 +93,6 @@ const PRIVATE_SUBNETS = [
 /** Whether the address cannot be routed on the internet. */
 export const isPrivateAddress = (address: string): boolean =>
   PRIVATE_SUBNETS.some((subnet) => isWithin(address, subnet))
+
+/** Whether Docker rejected a task because its overlay network overlaps a local network of the node. */
+export const isPoolOverlapError = (message: string): boolean => /pool overlaps with other one/i.test(message)

@@ -74,6 +74,12 @@ describe('variables', () => {
     expect(codes({ ...given, readsDotEnv: true })).toContain('error compose.envLine')
   })
 
+  it('keep trailing spaces from an env_file, with a warning', () => {
+    const given = source({ 'stack.yml': web('    env_file: app.env\n'), 'app.env': 'A=1 \r\nB=2\r\n' })
+    expect(loadStack(given).file?.services[0]?.environment).toEqual({ A: '1 ', B: '2' })
+    expect(codes(given)).toEqual(['warning compose.trailingSpace'])
+  })
+
   it('that are empty in a service use explicit values but ignore .env, as in the CLI', () => {
     const { file: loaded } = loadStack(
       source(

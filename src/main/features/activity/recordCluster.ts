@@ -44,6 +44,8 @@ const MAX_DIFFED_OBJECTS = 200
 /** The maximum number of containers to inspect each time exits are recorded. */
 const MAX_INSPECTED_CONTAINERS = 5
 const INSPECT_TIMEOUT_MS = 5_000
+/** The network test's temporary service and network are not recorded, because its operation already is. */
+const NETWORK_TEST_NAME = /^swarmdeck-(verify-[0-9a-f]{8}|network-test)$/
 
 /** @returns a function that stops recording and writes the pending exits */
 export function recordCluster({ store, feed, engine, log, containerEnd, notify }: RecorderDeps): () => void {
@@ -69,7 +71,9 @@ export function recordCluster({ store, feed, engine, log, containerEnd, notify }
   const add = (swarmId: string, events: readonly SwarmEvent[]): void => {
     const recorded = store.add(
       swarmId,
-      events.map((event) => toStoredEvent(withNodeName(event), clockSkewMs())),
+      events
+        .filter(({ actorName }) => !NETWORK_TEST_NAME.test(actorName))
+        .map((event) => toStoredEvent(withNodeName(event), clockSkewMs())),
     )
     if (recorded.length > 0) notify(recorded)
   }

@@ -189,7 +189,7 @@ export async function changeApp(
       ? { kind: 'serviceConverges', serviceId: before.ID, rollback: false }
       : { kind: 'nothing', detail: 'No task restarts' },
     warnings,
-    undo: { kind: 'service.rollback', service: action.app },
+    undo: action.asksCertificates ? null : { kind: 'service.rollback', service: action.app },
     action,
   }
 }

@@ -2,6 +2,7 @@
 import type { Handlers } from '../../../shared/contract/index.ts'
 import { readNetworkDetails, type NodeHost } from '../../core/state/read/networkDetails.ts'
 import type { ClusterReader } from '../../core/state/clusterReader.ts'
+import { listNetworks } from '../../core/state/read/networks.ts'
 
 /** @param nodeHost connects directly to a node */
 export function networksHandlers(
@@ -9,6 +10,11 @@ export function networksHandlers(
   nodeHost: (connectionId: string) => NodeHost,
 ): Handlers['networks'] {
   return {
+    local: async ({ connectionId, nodeId }, { signal }) => {
+      const host = await nodeHost(connectionId)(nodeId, signal)
+      const networks = await listNetworks(await host.engine(signal), signal)
+      return networks.filter(({ scope }) => scope === 'local')
+    },
     get: async ({ connectionId, network }, { signal }) =>
       readNetworkDetails(
         await clusters.engine(connectionId, signal),

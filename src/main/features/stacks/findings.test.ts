@@ -25,6 +25,7 @@ import type { PortHolder } from './inspectNodes.ts'
 import { planNetworks } from './planNetworks.ts'
 import { planObjects } from './planObjects.ts'
 import { withCurrentReplicas } from './autoscaledReplicas.ts'
+import { findVirtualIpProblems } from './findVirtualIpProblems.ts'
 
 const port = (service: string, at: number, host = false): PublishedPort => ({
   service,
@@ -54,6 +55,26 @@ const requests: StackRequests = {
   services: [],
 }
 const swarm: LiveSwarm = { services: [], networks: [], secrets: [], configs: [] }
+
+const attached = (key: string, Target: string, EndpointSpec = {}) => ({
+  name: `shop_${key}`,
+  spec: { TaskTemplate: { Networks: [{ Target }] }, EndpointSpec },
+})
+
+it('warns that service names do not work on a node without ip_vs', () => {
+  const state = sampleState({ nodes: [sampleNode({ id: 'a', hostname: 'node1' })] })
+  const pressures = [{ kind: 'noMesh', id: 'a', amount: 0, left: 0 }] as const
+  const services = [
+    attached('web', 'back', { Ports: [{ PublishedPort: 80 }] }),
+    attached('db', 'back'),
+    attached('cache', 'back', { Mode: 'dnsrr' }),
+    attached('alone', 'other'),
+  ]
+  expect(findVirtualIpProblems(services, 'shop', { ...state, pressures })).toMatchObject([
+    { message: expect.stringContaining('node1 cannot reach web and db by name'), dnsrrServices: ['db'] },
+  ])
+  expect(findVirtualIpProblems(services, 'shop', state)).toEqual([])
+})
 
 it('warns about ingress ports, but not host ports, if a node lacks ip_vs', () => {
   const nodes = [sampleNode({ id: 'a', hostname: 'node1' }), sampleNode({ id: 'b', hostname: 'node2' })]

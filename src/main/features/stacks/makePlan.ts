@@ -58,6 +58,7 @@ import { getDeployedDigests, findLiveRevisions } from './liveRevisions.ts'
 import { planVolumeFiles } from './volumeFiles.ts'
 import { planVolumes } from './planVolumes.ts'
 import { findDesiredVolumes } from './desiredVolumes.ts'
+import { findVirtualIpProblems } from './findVirtualIpProblems.ts'
 
 export interface PlanOptions {
   readonly connectionId: string
@@ -201,6 +202,7 @@ export async function makePlan(
     ]),
     ...findPortCycles(wanted),
     ...findMeshProblems(listNonDatabasePorts(wanted), state),
+    ...findVirtualIpProblems(wanted, stack, state),
     ...findPortsInUse({
       wanted,
       own: new Set(stackServices.map(({ name }) => name)),

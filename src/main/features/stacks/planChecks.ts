@@ -246,7 +246,7 @@ export function findOrphanedServices(orphans: readonly string[], prune: boolean)
       'plan.notInFile',
       null,
       `${formatList(orphans)} ${orphans.length === 1 ? 'is' : 'are'} in this stack but not in the file. ${orphans.length === 1 ? 'It' : 'They'} will not be removed.`,
-      'Turn on the prune option to remove services that are no longer in the file.',
+      'To remove them, select “Remove services not in the file” (the prune option).',
     ),
   ]
 }

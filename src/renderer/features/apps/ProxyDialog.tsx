@@ -35,7 +35,7 @@ function ProxyDialog({ connectionId, managers, settings, control }: ProxyDialogP
   const initial: ProxySettings = settings ?? {
     node: managers[0] ?? '',
     email: '',
-    staging: true,
+    staging: false,
     redirect: true,
     domain: '',
   }
@@ -52,6 +52,10 @@ function ProxyDialog({ connectionId, managers, settings, control }: ProxyDialogP
       confirm={settings === null ? 'Set up Traefik' : 'Change settings'}
       isReady={settings === null || form.isDirty}
     >
+      <p>
+        Domains need a reverse proxy. Traefik receives requests on ports 80 and 443, sends each domain to its
+        service, and gets free HTTPS certificates from Let’s Encrypt.
+      </p>
       <TextInput
         label="Email for Let’s Encrypt"
         type="email"
@@ -62,7 +66,7 @@ function ProxyDialog({ connectionId, managers, settings, control }: ProxyDialogP
       />
       <Select
         label="Manager"
-        description="Traefik is a reverse proxy that routes domains to your apps. Point your domains to this node, which also stores the certificates."
+        description="Point your domains to this node, which also stores the certificates."
         data={[...managers]}
         {...form.select('node')}
       />

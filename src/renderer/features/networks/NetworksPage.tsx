@@ -125,22 +125,24 @@ function networkColumns(connectionId: string): readonly Column<NetworkRow>[] {
       id: 'services',
       label: 'Services',
       width: 220,
-      characters: ({ services }) => services.map((service) => service.name).join(', ').length,
+      characters: ({ services }) => services[0]?.name.length ?? 0,
       sortBy: ({ services }) => services.length,
       text: ({ services }) => services.map((service) => service.name).join(' '),
-      cell: ({ services }) =>
-        services.length === 0 ? (
-          <Dash label="no services" />
+      // A list of links would overflow the cell, so the network's page lists the services.
+      cell: ({ network, services }) => {
+        const [first] = services
+        if (first === undefined) return <Dash label="no services" />
+        return services.length === 1 ? (
+          <RowLink to={address.service(connectionId, first.name)}>{first.name}</RowLink>
         ) : (
-          <span title={services.map((service) => service.name).join('\n')}>
-            {services.map((service, index) => (
-              <span key={service.id}>
-                {index > 0 && ', '}
-                <RowLink to={address.service(connectionId, service.name)}>{service.name}</RowLink>
-              </span>
-            ))}
-          </span>
-        ),
+          <RowLink
+            to={address.network(connectionId, network.name)}
+            title={services.map(({ name }) => name).join('\n')}
+          >
+            {services.length} services
+          </RowLink>
+        )
+      },
     },
     {
       id: 'stack',

@@ -17,6 +17,7 @@ import { ActionButton } from '../actions/ActionButton.tsx'
 import { useContainerExit } from './useContainerExit.ts'
 import { RecentTaskExits } from './RecentTaskExits.tsx'
 import { PlacementMatrix } from './PlacementMatrix.tsx'
+import { useSubnetConflict } from './useSubnetConflict.ts'
 import classes from './ServiceDiagnosis.module.css'
 
 export interface ServiceDiagnosisProps {
@@ -45,11 +46,13 @@ export function ServiceDiagnosis({ service, tasks, isCollapsed = false }: Servic
     [isUnplaced, reason, service, state.nodes, state.tasksByService, state.servicesById],
   )
   const { memory, healthCheck } = useContainerExit(service, tasks)
+  const subnetRemedy = useSubnetConflict(service, tasks)
   if (reason === null) return null
   const { status } = serviceStatus(service)
   const finding = state.health?.reasons.find(({ link }) => link?.id === service.id)
   const remedies =
-    placement?.remedies ?? remediesFor(service, tasks, finding?.action?.action ?? null, memory?.remedy)
+    placement?.remedies ??
+    remediesFor(service, tasks, finding?.action?.action ?? null, subnetRemedy ?? memory?.remedy)
   const summary =
     memory === null
       ? reason.plain

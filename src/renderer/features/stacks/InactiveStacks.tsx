@@ -38,7 +38,7 @@ export function InactiveStacks({ connectionId, runningStacks }: InactiveStacksPr
             <li>
               <b>{draft.name || 'New stack'}</b>
               <span>Draft, not deployed yet</span>
-              <Button component={Link} size="xs" variant="default" to={address.newStack(connectionId)}>
+              <Button component={Link} size="xs" variant="default" to={address.stackDraft(connectionId)}>
                 Continue
               </Button>
             </li>

@@ -58,7 +58,7 @@ function AddToStackDialog({ connectionId, volume, stacks, control }: AddToStackD
     saveDraft(draftKey(connectionId, stack === newStackValue ? null : stack), draft)
     control.close()
     void navigate(
-      stack === newStackValue ? address.newStack(connectionId) : address.editStack(connectionId, stack),
+      stack === newStackValue ? address.stackDraft(connectionId) : address.editStack(connectionId, stack),
     )
   }
   return (

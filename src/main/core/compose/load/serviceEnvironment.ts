@@ -137,6 +137,14 @@ function readLines(
           `The comment after ${name} becomes part of its value.`,
           'Move the comment to its own line.',
         )
+      } else if (/[ \t]$/.test(line)) {
+        problems.warning(
+          'trailingSpace',
+          [],
+          place,
+          `The whitespace at the end of this line becomes part of the value of ${name}.`,
+          'Remove the whitespace unless the value needs it.',
+        )
       }
     } else {
       onPassThrough(name, place)

@@ -3,6 +3,7 @@ import type { PublishedPort } from '../../../../shared/model/service.ts'
 import type { Task } from '../../../../shared/model/task.ts'
 import { parseMountFailure, mountRemedy } from './mountFailure.ts'
 import { withoutDigest } from '../../../../shared/text/strings.ts'
+import { isPoolOverlapError } from '../../../../shared/network/subnets.ts'
 
 export interface FailureContext {
   /** The hostname of the task's node, if known. */
@@ -22,6 +23,7 @@ export function describeTaskFailure(task: Task, { node, ports }: FailureContext)
   const on = node === null ? '' : ` on ${node}`
   if (/unhealthy container/i.test(error)) return 'Its health check fails, so Docker stops the container'
   if (isPullFailure(error)) return `The image cannot be pulled: ${withoutDigest(task.image)}`
+  if (isPoolOverlapError(error)) return `Its network overlaps a local Docker network${on}`
 
   const path = /bind source path does not exist: (\S+)/.exec(error)?.[1]
   if (path !== undefined) return `A mount fails: ${path} does not exist${on}`
@@ -134,6 +136,9 @@ export function remedyFor(task: Pick<Task, 'error' | 'phase' | 'exitCode'>): str
   }
   if (/bind source path does not exist/i.test(error)) {
     return 'Create the folder on every node that may run the service, or use a volume.'
+  }
+  if (isPoolOverlapError(error)) {
+    return 'Remove the local network on that node (see docker network ls), or recreate one of the two networks with another subnet.'
   }
   if (/logging driver/i.test(error)) return 'Check the address and options of the log driver.'
   if (/non-zero exit \(132\)/.test(error)) {

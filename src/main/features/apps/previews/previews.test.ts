@@ -167,3 +167,8 @@ describe('the webhook', () => {
     expect(await send(gitHub())).toBe(202)
   })
 })
+
+it('names a certificate retry, and offers no undo for it', async () => {
+  const operation = await run({ kind: 'app.settings', app: 'shop_web', asksCertificates: true })
+  expect(operation).toMatchObject({ title: 'Requesting a certificate for shop_web', undo: null })
+})

@@ -270,11 +270,10 @@ export const toPreviewAction = (action: ActionInput, newSecrets: readonly string
       }
     : action
 
-/** Defaults to staging certificates, because Let's Encrypt rate-limits failed production requests. */
 export const getProxySettings = ({ proxy }: Edits, managers: readonly string[]): ProxySettings => ({
   node: managers[0] ?? '',
   email: '',
-  staging: true,
+  staging: false,
   redirect: true,
   domain: '',
   ...proxy,

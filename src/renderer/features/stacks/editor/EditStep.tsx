@@ -24,6 +24,7 @@ import { ProfilesPanel, VariablesPanel } from './VariablesPanel.tsx'
 import classes from './Editor.module.css'
 import { useRoleBlock } from '../../actions/useBlocked.ts'
 import { useStackScope } from '../../people/useStackScope.ts'
+import { UnusedFileNotice } from './UnusedFileNotice.tsx'
 
 export interface EditStepProps {
   readonly connectionId: string
@@ -136,6 +137,7 @@ export function EditStep(props: EditStepProps) {
           </Button>
         </div>
       )}
+      <UnusedFileNotice source={source} deployed={starting?.source} onChange={updateSource} />
       {sourceBeforeAdapt !== null && (
         <div className={classes.banner} role="status">
           <span>The files were adapted for Swarm.</span>

@@ -35,11 +35,13 @@ import { useGlobalRoleBlock } from '../../actions/useBlocked.ts'
 
 export interface NewStackPageProps {
   readonly connectionId: string
+  /** Null if there is no draft, and empty if the draft has no name yet. */
+  readonly draftName: string | null
   /** @param name the suggested stack name; may be empty */
   readonly onStart: (source: StackSource, name: string) => void
 }
 
-export function NewStackPage({ connectionId, onStart }: NewStackPageProps) {
+export function NewStackPage({ connectionId, draftName, onStart }: NewStackPageProps) {
   const isAdmin = useGlobalRoleBlock() === null
   const [search] = useSearchParams()
   const isGitFirst = search.has('url')
@@ -48,6 +50,20 @@ export function NewStackPage({ connectionId, onStart }: NewStackPageProps) {
       head={<DetailHeader crumb={{ label: 'Stacks', to: address.stacks(connectionId) }} title="New stack" />}
     >
       <div className={classes.beginnings}>
+        {draftName !== null && (
+          <Panel
+            title={draftName === '' ? 'Draft' : `Draft of ${draftName}`}
+            action={
+              <Button component={Link} to={address.stackDraft(connectionId)} size="xs">
+                Continue draft
+              </Button>
+            }
+          >
+            <p className={classes.quiet}>
+              This draft is not deployed yet. Starting another stack replaces it.
+            </p>
+          </Panel>
+        )}
         {isGitFirst && <FromGit onStart={onStart} />}
         <Templates connectionId={connectionId} />
         <Panel
@@ -65,6 +81,13 @@ export function NewStackPage({ connectionId, onStart }: NewStackPageProps) {
         <FromFiles onStart={onStart} />
         {isAdmin && <FromFolder onStart={onStart} />}
         {!isGitFirst && <FromGit onStart={onStart} />}
+        <Panel title="Stack, app or service?">
+          <p className={classes.quiet}>
+            A stack runs several services from a Compose file. To build from your source code,{' '}
+            <Link to={address.newApp(connectionId)}>create an app</Link>. To run a single image,{' '}
+            <Link to={address.newService(connectionId)}>create a service</Link>.
+          </p>
+        </Panel>
       </div>
     </DetailPage>
   )

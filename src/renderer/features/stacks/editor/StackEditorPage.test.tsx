@@ -64,6 +64,17 @@ describe('a new stack', () => {
     expect(await findEditor()).toBeVisible()
   })
 
+  it('offers to continue a draft, and to merge its unused Compose file', async () => {
+    const base = source('x-defaults: {}')
+    const files = [...base.files, { path: 'site.yml', text: 'services: {}', encoding: 'utf8' as const }]
+    saveDraft(draftKey('c1', null), { name: 'blog', source: { ...base, files }, begun: '' })
+    renderEditor('/c/c1/stacks/%2Bnew')
+    fireEvent.click(await screen.findByText('Continue draft'))
+    expect(await screen.findByText('site.yml defines services but is not used.')).toBeVisible()
+    fireEvent.click(screen.getByText('Merge as compose file'))
+    expect(readDraft(draftKey('c1', null))?.source.compose).toEqual(['docker-compose.yml', 'site.yml'])
+  })
+
   it('accepts uploaded files and reports a missing YAML file', async () => {
     renderEditor('/c/c1/stacks/+new')
     await screen.findByRole('heading', { name: 'New stack' })

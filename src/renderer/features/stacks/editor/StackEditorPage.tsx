@@ -29,13 +29,17 @@ export function StackEditorPage() {
 function NewStack({ connectionId }: { readonly connectionId: string }) {
   const key = draftKey(connectionId, null)
   const { draft, setDraft, discard } = useDraft(key)
-  if (draft === null) {
+  const [search, setSearch] = useSearchParams()
+  if (draft === null || !search.has('step')) {
     return (
       <NewStackPage
         connectionId={connectionId}
-        onStart={(source, name) =>
+        draftName={draft?.name ?? null}
+        onStart={(source, name) => {
+          if (draft !== null && isDirty(draft)) discard(address.stackDraft(connectionId))
           setDraft(createDraft(source, name.toLowerCase().replace(/[^a-z0-9_.-]+/g, '-')))
-        }
+          setSearch({ step: 'edit' }, { replace: true })
+        }}
       />
     )
   }
@@ -46,7 +50,7 @@ function NewStack({ connectionId }: { readonly connectionId: string }) {
       draft={draft}
       starting={null}
       onDraft={setDraft}
-      onDiscard={() => discard(address.newStack(connectionId))}
+      onDiscard={() => discard(address.stackDraft(connectionId))}
     />
   )
 }

@@ -37,7 +37,9 @@ export function StackEditorSteps(props: StackEditorStepsProps) {
   const name = stack ?? draft.name.trim()
   const step = search.get('step')
   const operationId = search.get('operation')
-  const goTo = (next: Readonly<Record<string, string>>) => setSearch(next)
+  // Without a step, the URL of a new stack shows the start page.
+  const goTo = (next: Readonly<Record<string, string>>) =>
+    setSearch(stack === null ? { step: 'edit', ...next } : next)
   const showLocation = (place: ComposeLocation) => {
     setJump({ file: place.file, line: place.line, column: place.column })
     goTo({})

@@ -1,6 +1,7 @@
 // Lists a plan's errors, warnings and notes, each with a suggested fix and its location in the files.
 import { Button } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
+import { useMemo } from 'react'
 import type { ComposeLocation, PlanFinding } from '../../../../shared/model/stack.ts'
 import { useClusterSelect } from '../../../api/cluster.ts'
 import { Panel } from '../../../ui/Panel.tsx'
@@ -11,6 +12,7 @@ import { ActionButton } from '../../actions/ActionButton.tsx'
 import { openCreate } from '../../secrets/openDialogs.tsx'
 import { RenameInFileButton, type EditableFiles } from './RenameInFileButton.tsx'
 import { UnpublishButton } from './UnpublishButton.tsx'
+import { setDnsrr } from '../../../../shared/compose/setDnsrr.ts'
 import classes from './Plan.module.css'
 
 export interface PlanFindingsProps {
@@ -53,6 +55,9 @@ export function PlanFindings({ findings, onShow, files }: PlanFindingsProps) {
               {finding.unpublish !== undefined && files !== undefined && (
                 <UnpublishButton key={finding.item} files={files} ports={finding.unpublish} />
               )}
+              {finding.dnsrrServices !== undefined && files !== undefined && (
+                <DnsrrButton files={files} services={finding.dnsrrServices} />
+              )}
               {finding.newName !== undefined && files !== undefined && (
                 <RenameInFileButton files={files} newName={finding.newName} />
               )}
@@ -88,6 +93,22 @@ function CreateMissingButton({ finding: { code, item } }: { readonly finding: Pl
       onClick={() => openCreate(connectionId, kind, { name: item, onCreated })}
     >
       Create {kind}…
+    </Button>
+  )
+}
+
+function DnsrrButton({
+  files,
+  services,
+}: {
+  readonly files: EditableFiles
+  readonly services: readonly string[]
+}) {
+  const edited = useMemo(() => setDnsrr(files.source, services), [files.source, services])
+  if (edited === null || services.length === 0) return null
+  return (
+    <Button variant="default" size="xs" onClick={() => files.onChange(edited)}>
+      Set dnsrr in file
     </Button>
   )
 }

@@ -76,7 +76,7 @@ describe('a plan', () => {
         plan({ id: prune ? 'pruned' : 'plain', commands: [prune ? 'docker --prune' : 'docker'] }),
       'actions.run': () => operation({ id: 'o7' }),
     })
-    await userEvent.click(await screen.findByRole('checkbox', { name: 'Prune services not in the file' }))
+    await userEvent.click(await screen.findByRole('checkbox', { name: 'Remove services not in the file' }))
     expect(await screen.findByText('docker --prune')).toBeVisible()
     expect(view.inputsOf('stacks.plan')).toEqual([
       expect.objectContaining({ prune: false }),
@@ -107,7 +107,7 @@ describe('a plan', () => {
         },
       },
     )
-    const pruneCheckbox = await screen.findByRole('checkbox', { name: 'Prune services not in the file' })
+    const pruneCheckbox = await screen.findByRole('checkbox', { name: 'Remove services not in the file' })
     await waitFor(() => expect(pruneCheckbox).toBeChecked())
     await userEvent.click(pruneCheckbox)
     await waitFor(() => expect(pruneCheckbox).not.toBeChecked())

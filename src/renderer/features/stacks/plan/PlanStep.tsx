@@ -127,13 +127,14 @@ export function PlanStep(props: PlanStepProps) {
             <FollowBranchCheckbox checked={shouldFollowBranch} onChange={setShouldFollowBranch} />
           )}
           <Checkbox
-            label="Prune services not in the file"
+            label="Remove services not in the file"
             checked={choices.prune ?? plan?.prune ?? false}
             onChange={(event) => setChoices({ ...choices, prune: event.currentTarget.checked })}
           />
           <Select
             className={classes.resolve ?? ''}
             aria-label="Images"
+            title="Resolving looks up the exact image (digest) that a tag points to now, so that every node runs the same version."
             data={resolveChoices}
             value={choices.resolveImage}
             onChange={(value) => {

@@ -77,10 +77,9 @@ export function TemplatePane({ template, form: editedForm, onForm, onClose }: Te
         },
       }),
     onSuccess: (source, step) => {
-      const page = address.newStack(connection.id)
-      if (draft !== null && isDirty(draft)) discard(page)
+      if (draft !== null && isDirty(draft)) discard(address.stackDraft(connection.id))
       setDraft(createDraft(source, form.stack))
-      void navigate(step === 'plan' ? `${page}?step=plan` : page)
+      void navigate(address.stackDraft(connection.id, step))
     },
   })
   const submit = (step: 'plan' | 'edit') => {

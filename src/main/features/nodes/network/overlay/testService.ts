@@ -7,6 +7,7 @@ import { explainOverlayError } from '../../../../core/state/overlayCheck.ts'
 import { list, parseList, parseRecord, text } from '../../../../core/docker/fieldSchemas.ts'
 import { serveScript } from './overlayScript.ts'
 import { retry, waitUntil } from '../../../../core/jobs/waitUntil.ts'
+import { isPoolOverlapError } from '../../../../../shared/network/subnets.ts'
 
 /** Label used to find services and networks left behind by an interrupted test. */
 export const verifyLabel = 'swarmdeck.verify'
@@ -190,6 +191,11 @@ function createStartError(name: string, image: string, reason: string | null, me
   if (isMissingImage(message)) {
     return new AppError('image.unresolved', `${name} cannot pull the image ${image}: ${reason ?? message}.`, {
       hint: 'Fix this on the node, or choose another image with sh, nc and httpd under Advanced. Then try again.',
+    })
+  }
+  if (isPoolOverlapError(message)) {
+    return new AppError('engine.failed', `The test network overlaps a local Docker network on ${name}.`, {
+      hint: 'Find the local network with docker network ls, and recreate it with a subnet outside the swarm’s address pool.',
     })
   }
   return new AppError('engine.failed', `The test container failed to start on ${name}: ${message}.`)

@@ -1,0 +1,48 @@
+// Names the local network that makes a node reject a service's tasks. Docker's error names neither network.
+import { useQuery } from '@tanstack/react-query'
+import type { Service } from '../../../shared/model/service.ts'
+import type { Task } from '../../../shared/model/task.ts'
+import { isPoolOverlapError, overlap } from '../../../shared/network/subnets.ts'
+import type { PlacementRemedy } from '../../../shared/swarm/placementTable.ts'
+import { shellLine } from '../../../shared/text/shellQuote.ts'
+import { useClient } from '../../api/ApiProvider.tsx'
+import { useCluster } from '../../api/cluster.ts'
+
+/** Falls back to general advice if the node's networks cannot be read. */
+export function useSubnetConflict(
+  service: Service,
+  tasks: readonly Task[] | null,
+): PlacementRemedy | undefined {
+  const client = useClient()
+  const { connection, networks, nodesById } = useCluster()
+  const rejected = isPoolOverlapError(service.reason?.engine ?? '')
+    ? tasks
+        ?.toSorted((a, b) => b.since.localeCompare(a.since))
+        .find(({ error }) => isPoolOverlapError(error ?? ''))
+    : undefined
+  const nodeId = rejected?.nodeId ?? ''
+  const { data: localNetworks = [] } = useQuery({
+    queryKey: ['c', connection.id, 'localNetworks', nodeId],
+    queryFn: ({ signal }) => client.networks.local({ connectionId: connection.id, nodeId }, { signal }),
+    enabled: nodeId !== '',
+    retry: false,
+  })
+  const node = nodesById.get(nodeId)
+  if (node === undefined) return undefined
+  const usesIngress = service.ports.some(({ mode }) => mode === 'ingress')
+  const [conflict] = networks
+    .filter(({ id, ingress }) => (ingress ? usesIngress : service.networks.includes(id)))
+    .flatMap(({ name, subnets }) =>
+      localNetworks
+        .filter((local) => local.subnets.some((used) => subnets.some((subnet) => overlap(used, subnet))))
+        .map(
+          (local) =>
+            `${name} (${subnets.join(', ')}) overlaps the local network ${local.name} (${local.subnets.join(', ')}) on ${node.hostname}. Recreate one of them with another subnet. If the local network is unused, run on that node: ${shellLine(['docker', 'network', 'rm', local.name])}`,
+        ),
+    )
+  return {
+    title: 'Resolve the subnet conflict',
+    detail: conflict ?? service.reason?.remedy ?? '',
+    button: { label: `Open ${node.hostname}`, does: { open: 'node', name: nodeId } },
+  }
+}

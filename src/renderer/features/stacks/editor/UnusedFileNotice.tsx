@@ -1,0 +1,42 @@
+// Points out a Compose file that was added to the stack but is not deployed.
+import { Button } from '@mantine/core'
+import { useState } from 'react'
+import type { StackSource } from '../../../../shared/model/stack.ts'
+import { isYaml, withMerged } from './sourceEdits.ts'
+import classes from './Editor.module.css'
+
+interface UnusedFileNoticeProps {
+  readonly source: StackSource
+  /** Files that the last deploy already had are not reported again. */
+  readonly deployed: StackSource | undefined
+  readonly onChange: (source: StackSource, open: string) => void
+}
+
+export function UnusedFileNotice({ source, deployed, onChange }: UnusedFileNoticeProps) {
+  const [dismissed, setDismissed] = useState<readonly string[]>([])
+  const skipped = new Set([
+    ...source.compose,
+    ...dismissed,
+    ...(deployed?.files ?? []).map(({ path }) => path),
+  ])
+  const yamlFiles = source.files.filter(({ path }) => isYaml(path))
+  // A file that another file mentions is used through `include` or `extends`, or as a config.
+  const unused = yamlFiles.find(
+    ({ path, text }) =>
+      !skipped.has(path) &&
+      /^services:/m.test(text) &&
+      !yamlFiles.some((other) => other.path !== path && other.text.includes(path)),
+  )?.path
+  if (unused === undefined) return null
+  return (
+    <div className={classes.banner} role="status">
+      <span>{unused} defines services but is not used.</span>
+      <Button size="xs" variant="default" onClick={() => onChange(withMerged(source, unused, true), unused)}>
+        Merge as compose file
+      </Button>
+      <Button size="xs" variant="subtle" onClick={() => setDismissed([...dismissed, unused])}>
+        Dismiss
+      </Button>
+    </div>
+  )
+}
