@@ -26,6 +26,7 @@ import {
 import { compressStream, decompressStream, StreamMonitor } from './compression.ts'
 import { PARTIAL_FILE_SUFFIX, type BackupStorage, type StoredFile } from './storage/storage.ts'
 import { getInheritedFields } from './retention.ts'
+import { createDamagedManifestFinder } from './definitions/damagedManifests.ts'
 import { applyMoves } from './movedVolumes.ts'
 
 interface Deps {
@@ -63,6 +64,7 @@ export function createBackupStore({
 }: Deps): BackupStore {
   /** The paths of data files that are being written. */
   const writesInProgress = new Set<string>()
+  const findDamagedDefinitions = createDamagedManifestFinder()
   let cache: {
     checkedAt: number
     readonly version: number
@@ -316,11 +318,10 @@ export function createBackupStore({
         manifest: await readManifest(await open(destination, signal), path, signal),
       }),
     list: async (destination, signal) => {
-      const { backups, unreadable } = await scan(destination, await open(destination, signal), '', signal)
-      destinations.recordProblem(
-        destination,
-        unreadable.length === 0 ? null : unreadableManifestsError(unreadable),
-      )
+      const storage = await open(destination, signal)
+      const { backups, files, unreadable } = await scan(destination, storage, '', signal)
+      const damaged = [...unreadable, ...(await findDamagedDefinitions(destination, storage, files, signal))]
+      destinations.recordProblem(destination, damaged.length === 0 ? null : unreadableManifestsError(damaged))
       return backups
     },
     listFolders: async (destination, folders, signal) => {

@@ -45,7 +45,7 @@ import {
   type Staging,
 } from './restoreStaging.ts'
 import { isScratch, cleanUpScratch } from './scratchContainers.ts'
-import { runShareScript, SHARE_BEFORE_PREFIX, shareStagingFolder } from './swapShare.ts'
+import { checkShareEmpty, runShareScript, SHARE_BEFORE_PREFIX, shareStagingFolder } from './swapShare.ts'
 import {
   describeFileFailure,
   findImageWithShell,
@@ -183,6 +183,12 @@ export class Restore {
       : []
   }
 
+  async checkShareEmpty(signal: AbortSignal): Promise<ScriptResult> {
+    const host = await this.#tools.nodeHost(this.#plan.node.id, signal)
+    const image = (await this.#findImage(await host.engine(signal), signal)) ?? FALLBACK_IMAGE
+    return checkShareEmpty(this.#job(host, { image }), signal)
+  }
+
   loadStep(): Step {
     const { backup, node, volume, isInPlace } = this.#plan
     return {
@@ -259,7 +265,7 @@ export class Restore {
     await copies.recordLoad(backup, { holds: summary })
     if (!isInPlace) {
       if (staging !== null) {
-        await this.#createNewVolume(host, signal)
+        if (share === null) await this.#createNewVolume(host, signal)
         await this.#swap(host, staging)
       }
       this.#isPartial = false
@@ -277,7 +283,8 @@ export class Restore {
     await removeAbandonedStaging(host, logins, signal).catch(() => {
       // Ignore the error: failing to clean up after an earlier restore must not block this restore.
     })
-    const image = (await this.#findImage(engine, signal)) ?? (isInPlace ? FALLBACK_IMAGE : null)
+    const needsStaging = isInPlace || share !== null
+    const image = (await this.#findImage(engine, signal)) ?? (needsStaging ? FALLBACK_IMAGE : null)
     if (image !== null) {
       const staging = newStaging({ target: volume, before: this.#before, isShare: share !== null, image })
       this.#staging = staging
@@ -291,7 +298,7 @@ export class Restore {
         )
         return staging
       } catch (error) {
-        if (isInPlace || signal.aborted) throw error
+        if (needsStaging || signal.aborted) throw error
       }
     }
     await this.#createNewVolume(host, signal)
@@ -370,7 +377,8 @@ export class Restore {
     const resumeRecovery = suspendRecovery(this.#stoppedServices, this.#tools.replicaJournal)
     let result: ScriptResult | undefined
     try {
-      result = await runShareScript(this.#job(host, staging), 'swap', staging, signal)
+      const script = this.#plan.isInPlace ? 'swap' : 'fill'
+      result = await runShareScript(this.#job(host, staging), script, staging, signal)
       // Exit status 1 means that the script rolled back its changes.
       if (result.status === 1) this.#phase = 'unchanged'
       return result
@@ -420,7 +428,7 @@ export class Restore {
     }
   }
 
-  #job(host: Host, { image }: Staging): ScriptJob {
+  #job(host: Host, { image }: Pick<Staging, 'image'>): ScriptJob {
     return { host, image, logins: this.#tools.logins, volume: this.#plan.volume }
   }
 

@@ -1,11 +1,21 @@
-// Restores a backup into a new volume as a single step of a larger operation.
+// Restores a backup into a new volume or an empty share as a single step of a larger operation.
+import { AppError } from '../../../shared/errors.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
 import type { Outcome, StepProgress } from '../../core/actions/steps.ts'
 import type { BackupTools } from './backupTools.ts'
 import { Restore } from './restoreBackup.ts'
 import type { RestorePlan } from './restorePlan.ts'
+import {
+  EXIT_SHARE_HAS_FILES,
+  EXIT_SHARE_UNREADABLE,
+  EXIT_SWAP_INCOMPLETE,
+  SHARE_STAGING_PREFIX,
+} from './swapShare.ts'
+import { describeFileFailure } from './swapVolumes.ts'
 
 const CLEANUP_TIMEOUT_MS = 60_000
+/** Includes the time to pull an image. */
+const SHARE_CHECK_TIMEOUT_MS = 10 * 60_000
 
 interface RestoreDeps {
   readonly tools: BackupTools
@@ -14,14 +24,34 @@ interface RestoreDeps {
   readonly onRestored: () => void
 }
 
-/** Fails if the volume exists. Removes its temporary data even if it fails or is stopped. */
+/** Fails if a local volume exists, and skips a share that has files. Removes temporary data even if it fails or is stopped. */
 export async function* restoreIntoNewVolume(
-  target: Pick<RestorePlan, 'backup' | 'node' | 'volume' | 'server' | 'database'>,
+  target: Pick<RestorePlan, 'backup' | 'node' | 'volume' | 'server' | 'database' | 'share'>,
   { tools, steps, onRestored }: RestoreDeps,
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress, Outcome> {
-  const unused = { users: [], uses: [], mounted: [], from: null, share: null, leftShare: null }
+  const unused = { users: [], uses: [], mounted: [], from: null, leftShare: null }
   const restore = new Restore({ ...target, ...unused, isInPlace: false }, [], tools)
+  if (target.share !== null) {
+    const { address } = target.share
+    yield { detail: `Checking whether ${address} is empty` }
+    const result = await restore.checkShareEmpty(
+      AbortSignal.any([signal, AbortSignal.timeout(SHARE_CHECK_TIMEOUT_MS)]),
+    )
+    if (result.status === EXIT_SHARE_HAS_FILES)
+      return { state: 'skipped', detail: `${address} is not empty, so its backup was not loaded` }
+    // With root_squash, an intact share can be readable only by the user of its service.
+    if (result.status === EXIT_SHARE_UNREADABLE && /permission denied|can't cd/i.test(result.output))
+      return { state: 'skipped', detail: `${address} is not readable by root, so its backup was not loaded` }
+    if (result.status === EXIT_SWAP_INCOMPLETE)
+      throw new AppError('engine.conflict', `An interrupted restore left ${address} incomplete.`, {
+        hint: `Move everything out of the share, including its ${SHARE_STAGING_PREFIX}* folder, then restore again.`,
+      })
+    if (result.status !== 0)
+      throw new AppError('host.commandFailed', `${address} cannot be read: ${describeFileFailure(result)}.`, {
+        hint: 'Check the file server, then restore again.',
+      })
+  }
   try {
     const outcome = yield* restore.loadStep().run(steps, signal)
     if (outcome.state === 'done') onRestored()

@@ -52,7 +52,7 @@ export interface RestorePlan {
   /** The volume that holds the restored data afterward. */
   readonly volume: string
   readonly isInPlace: boolean
-  /** Set if a share is restored in place. */
+  /** Set if the target is a share. Unless the restore is in place, the share must be empty. */
   readonly share: { readonly address: string; readonly volume: DriverConfig } | null
   /** The temporary database server that the dump is loaded into. Null for a backup of files. */
   readonly server: Omit<NewServer, 'volume'> | null

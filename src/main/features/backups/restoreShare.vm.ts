@@ -81,3 +81,58 @@ it.skipIf(!hasVm)(
   },
   3 * VM_TIMEOUT_MS,
 )
+
+it.skipIf(!hasVm)(
+  'loads a share during a stack restore only if the share is empty',
+  async () => {
+    const [stack, name, destination] = ['refill', 'refill_web', 'disk']
+    const path = mkdtempSync(join(tmpdir(), 'swarmdeck-refill-'))
+    const lab = await vmApp()
+    const removeService = async (): Promise<void> => {
+      tryInVm('lab.sh', 'exec', 'node1', 'docker', 'service', 'rm', name)
+      await eventually(() => void dockerIn(2, 'volume', 'rm', '--force', name), VM_TIMEOUT_MS)
+    }
+    onTestFinished(async () => {
+      await lab.close()
+      rmSync(path, { recursive: true })
+      await removeService()
+      inVm('rm', '-rf', '/srv/nfs/refill')
+    }, VM_TIMEOUT_MS)
+    const onShare = (script: string): string => inVm('sh', '-ec', `cd /srv/nfs/refill; ${script}`)
+    inVm('mkdir', '-p', '/srv/nfs/refill')
+    onShare('echo backup >note')
+    const mount = `source=${name},target=/data,volume-nocopy,volume-opt=type=nfs,volume-opt=device=:/refill,"volume-opt=o=addr=${nfsServer},nfsvers=4"`
+    const flags = `--name ${name} --label com.docker.stack.namespace=${stack} --stop-grace-period 1s --constraint node.hostname==node2`
+    dockerIn(1, 'service', 'create', '-d', ...flags.split(' '), '--mount', mount, image)
+    await eventually(() => expect(dockerIn(2, 'ps', '-qf', `name=${name}.`)).not.toBe(''), VM_TIMEOUT_MS)
+    const { backups } = lab.app.handlers
+    await backups.saveDestination(
+      {
+        name: destination,
+        place: { kind: 'folder', path },
+        passphrase: 'correct horse battery',
+        isNew: true,
+      },
+      lab.context,
+    )
+    const backup = await lab.runToEnd(
+      { kind: 'backup.create', sources: [], stack, destination },
+      VM_TIMEOUT_MS,
+    )
+    expect(backup.state, formatOperation(backup)).toBe('converged')
+    const [definition] = await backups.definitions({ connectionId: lab.connectionId }, lab.context)
+    const scope = { kind: 'stack', stack, destination, copy: definition?.path ?? '' } as const
+
+    for (const [change, note] of [
+      ['echo later >note', 'later'],
+      ['rm note', 'backup'],
+    ] as const) {
+      await removeService()
+      onShare(change)
+      const restored = await lab.runToEnd({ kind: 'cluster.rebuild', scope }, VM_TIMEOUT_MS)
+      expect(restored.state, formatOperation(restored)).toBe('converged')
+      expect(onShare('ls -A; cat note')).toBe(`note\n${note}`)
+    }
+  },
+  5 * VM_TIMEOUT_MS,
+)

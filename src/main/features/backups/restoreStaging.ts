@@ -87,7 +87,7 @@ export async function removeStaging(
 const mixedShareError = ({ staging, target, before }: Staging): AppError =>
   new AppError(
     'host.commandFailed',
-    `The restore of ${target} was interrupted while files were being moved. Nothing was deleted: the rest of the earlier content is in the share's folder ${before ?? ''}, and the rest of the backup is in ${shareStagingFolder(staging)}.`,
+    `The restore of ${target} was interrupted while files were being moved. Nothing was deleted: ${before === null ? '' : `the rest of the earlier content is in the share's folder ${before}, and `}the rest of the backup is in ${shareStagingFolder(staging)}.`,
     { hint: 'Restore in place again, or stop the services and move the files manually.' },
   )
 

@@ -6,6 +6,8 @@ export const SHARE_STAGING_PREFIX = '.swarmdeck-restoring-'
 export const SHARE_BEFORE_PREFIX = '.swarmdeck-before-'
 /** Exit status if the share is left with a mix of old and restored files. In that case, nothing may be deleted. */
 export const EXIT_SWAP_INCOMPLETE = 81
+export const EXIT_SHARE_HAS_FILES = 82
+export const EXIT_SHARE_UNREADABLE = 83
 
 /** Top-level entries that belong to Swarmdeck or to the file server. They are neither moved away nor restored. */
 const RESERVED_PREFIXES = [SHARE_STAGING_PREFIX, SHARE_BEFORE_PREFIX]
@@ -21,6 +23,25 @@ const RESERVED_PATTERN = [
 
 const START = 'cd "$1" || exit 1; stage=$2 before=$3'
 const EXIT_IF_MIXED = `[ ! -e "$stage/swapping" ] || exit ${EXIT_SWAP_INCOMPLETE}`
+const FUNCTIONS = [
+  'exists() { [ -e "$1" ] || [ -L "$1" ]; }',
+  'move() {',
+  '  for each in "$1"/* "$1"/.[!.]* "$1"/..?*; do',
+  '    name=${each##*/}',
+  '    exists "$each" || continue',
+  `    case $name in ${RESERVED_PATTERN}) continue ;; esac`,
+  '    ! exists "$2/$name" && mv "$each" "$2/" || return 1',
+  '  done',
+  '}',
+].join('\n')
+const EXIT_UNLESS_EMPTY = [
+  `cd "$1" && ls -A >/dev/null || exit ${EXIT_SHARE_UNREADABLE}`,
+  `for each in ${SHARE_STAGING_PREFIX}*/swapping; do [ ! -e "$each" ] || exit ${EXIT_SWAP_INCOMPLETE}; done`,
+  'for each in * .[!.]* ..?*; do',
+  `  case $each in ${RESERVED_PATTERN}) continue ;; esac`,
+  `  if exists "$each"; then echo 'Directory not empty'; exit ${EXIT_SHARE_HAS_FILES}; fi`,
+  'done',
+].join('\n')
 
 /** Arguments: the share's mount point, the staging folder and the folder for the earlier content. */
 export const shareScripts = {
@@ -29,15 +50,7 @@ export const shareScripts = {
   upload: [START, 'cp -a /staging "$stage/volume"'].join('\n'),
   swap: [
     START,
-    'exists() { [ -e "$1" ] || [ -L "$1" ]; }',
-    'move() {',
-    '  for each in "$1"/* "$1"/.[!.]* "$1"/..?*; do',
-    '    name=${each##*/}',
-    '    exists "$each" || continue',
-    `    case $name in ${RESERVED_PATTERN}) continue ;; esac`,
-    '    ! exists "$2/$name" && mv "$each" "$2/" || return 1',
-    '  done',
-    '}',
+    FUNCTIONS,
     '[ -d "$stage/volume" ] && mkdir -m 700 "$before" && touch "$stage/swapping" || exit 1',
     'if move . "$before"; then',
     '  if move "$stage/volume" .; then rm "$stage/swapping"; exit 0; fi',
@@ -45,6 +58,15 @@ export const shareScripts = {
     'fi',
     `move "$before" . || exit ${EXIT_SWAP_INCOMPLETE}`,
     'rmdir "$before"; rm "$stage/swapping"; exit 1',
+  ].join('\n'),
+  checkEmpty: [FUNCTIONS, EXIT_UNLESS_EMPTY].join('\n'),
+  /** Checks the share again, because another client may have written to it while the backup was loading. */
+  fill: [
+    START,
+    FUNCTIONS,
+    EXIT_UNLESS_EMPTY,
+    '[ -d "$stage/volume" ] && touch "$stage/swapping" || exit 1',
+    `move "$stage/volume" . && rm "$stage/swapping" || exit ${EXIT_SWAP_INCOMPLETE}`,
   ].join('\n'),
   check: [START, EXIT_IF_MIXED].join('\n'),
   clean: [START, EXIT_IF_MIXED, 'rm -rf "./$stage"'].join('\n'),
@@ -70,4 +92,16 @@ export function runShareScript(
   const mounts = [mount(target, '/share'), mount(staging, '/staging')]
   const command = [shareScripts[script], '/share', shareStagingFolder(staging), before ?? ''] as const
   return runScript(job, command, mounts, signal)
+}
+
+/** Exits with 0 if the share is empty. The share is mounted read-only. */
+export function checkShareEmpty(job: ScriptJob, signal: AbortSignal): Promise<ScriptResult> {
+  const mount = {
+    Type: 'volume',
+    Source: job.volume,
+    Target: '/share',
+    ReadOnly: true,
+    VolumeOptions: { NoCopy: true },
+  }
+  return runScript(job, [shareScripts.checkEmpty, mount.Target], [mount], signal)
 }

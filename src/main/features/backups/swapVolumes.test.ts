@@ -13,7 +13,7 @@ import {
 import { tmpdir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { EXIT_SWAP_INCOMPLETE, shareScripts } from './swapShare.ts'
+import { EXIT_SHARE_HAS_FILES, EXIT_SWAP_INCOMPLETE, shareScripts } from './swapShare.ts'
 import { EXIT_SWAP_NOT_STARTED, describeFileFailure, volumeScripts } from './swapVolumes.ts'
 
 /** A path that ends in a slash is a folder. */
@@ -107,6 +107,27 @@ describe.skipIf(process.platform === 'win32')('swapping the content of a share',
     const { run, files } = share()
     expect([run(failingMove(pattern, shareScripts.swap)), run(shareScripts.clean)]).toEqual([1, 0])
     expect(files()).toEqual(earlier)
+  })
+
+  const staged = { [`${stage}/volume/a`]: 'backup', [`${stage}/volume/z`]: 'backup' }
+
+  it('fills a share that has only entries of the file server', () => {
+    const { run, files } = folderWith({ ...staged, 'lost+found/1': 'kept' }, stage, '')
+    expect([run(shareScripts.checkEmpty), run(shareScripts.fill), run(shareScripts.clean)]).toEqual([0, 0, 0])
+    expect(files()).toEqual({ a: 'backup', z: 'backup', 'lost+found/1': 'kept' })
+  })
+
+  it.each(['.hidden', '*', '-n b/c'])('does not fill a share that has %s', (path) => {
+    const { run, files } = folderWith({ ...staged, [path]: 'kept' }, stage, '')
+    for (const script of [shareScripts.checkEmpty, shareScripts.fill])
+      expect(run(script)).toBe(EXIT_SHARE_HAS_FILES)
+    expect(files()).toEqual({ ...staged, [path]: 'kept' })
+  })
+
+  it('recognizes a partly filled share', () => {
+    const { run } = folderWith(staged, stage, '')
+    run(failingMove('*/volume/z', shareScripts.fill))
+    expect(run(shareScripts.checkEmpty)).toBe(EXIT_SWAP_INCOMPLETE)
   })
 
   it('deletes nothing after an interruption', () => {

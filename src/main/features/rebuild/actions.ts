@@ -63,7 +63,15 @@ const rebuild = defineAction<'cluster.rebuild', RebuildTools>({
   },
   run: async (request, context) => {
     const { connection } = context.tools
-    const { steps, result, risks, mapping, missingSecrets, hasNoEffect } = await planRebuild(request, context)
+    const {
+      steps,
+      result,
+      outcomes = [],
+      risks,
+      mapping,
+      missingSecrets,
+      hasNoEffect,
+    } = await planRebuild(request, context)
     if (hasNoEffect === true)
       throw new AppError(
         'engine.conflict',
@@ -100,7 +108,7 @@ const rebuild = defineAction<'cluster.rebuild', RebuildTools>({
     const scope: RebuildScope = lost === undefined ? request.scope : { kind: 'node', node: lost.hostname }
     const action = { ...request, scope, secrets: {}, acceptDataLoss: undefined }
     const summary = {
-      done: () => result,
+      done: () => [result, ...outcomes].join('; '),
       describeState: () => 'The restore is incomplete. Run it again to continue',
     }
     return {

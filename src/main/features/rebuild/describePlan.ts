@@ -100,6 +100,12 @@ export function describePlan(
         namesOf(plan.rules),
         'They are switched off. Turn them on when you have checked the cluster.',
       ),
+      ...describeList(
+        'warn',
+        'Automatic deploys and previews are switched off',
+        findNames(({ wasAutomatic }) => wasAutomatic),
+        'Turn them on for each app when you have checked the cluster, and enter its preview branches again.',
+      ),
       ...describeList('warn', 'Rules that this version cannot read', plan.unreadable),
       ...describeList(
         'warn',

@@ -1,6 +1,7 @@
 // Plans the restore of a cluster or stack. It creates only the objects that are absent, so a second run continues the first.
 import type { RebuildScope } from '../../../shared/actions/rebuild.ts'
-import { isApp, readAppRecord, weightKey } from '../../../shared/apps/appRecord.ts'
+import { isAutomatic, previewSettingsLabel, readPreviewSettings } from '../../../shared/apps/appPreviews.ts'
+import { isApp, readAppRecord, toAppRecordLabel, weightKey } from '../../../shared/apps/appRecord.ts'
 import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
 import type { ClusterDefinition } from '../../../shared/model/clusterDefinition.ts'
 import { eligibleNodes } from '../../../shared/swarm/constraintMatch.ts'
@@ -94,11 +95,13 @@ export async function readDefinitionSource(
       const hasNoEffect =
         hasOriginals &&
         plan.objects.count + plan.rules.length + plan.stacks.length + plan.data.restores.length === 0
+      const outcomes: string[] = []
       return {
         ...describePlan(plan, tools),
         hasNoEffect,
         risks: plan.data.risks,
-        steps: createSteps(plan, tools),
+        outcomes,
+        steps: createSteps(plan, outcomes, tools),
       }
     },
   }
@@ -110,6 +113,16 @@ function withoutCanaryWeight(spec: RawSpec): RawSpec {
   return isApp(Labels) ? { ...spec, Labels } : spec
 }
 
+/** Returns the labels that switch off automatic deploys and previews, so that no new commit runs on unchecked data. */
+function getManualDeployLabels(spec: RawSpec): Record<string, string> {
+  const record = readAppRecord(labelsOf(spec))
+  const previews = readPreviewSettings(labelsOf(spec))
+  return {
+    ...(record?.autoDeploy === true && toAppRecordLabel({ ...record, autoDeploy: false })),
+    ...(isAutomatic(previews) && previewSettingsLabel({ ...previews, branches: [], pullRequests: false })),
+  }
+}
+
 async function planDefinition(inventory: Inventory, mapping: NodeMapping, context: RebuildContext) {
   const { destination, definition, live, pending } = inventory
   const { tools, signal } = context
@@ -117,7 +130,8 @@ async function planDefinition(inventory: Inventory, mapping: NodeMapping, contex
   const objects = planObjects({ ...inventory, state, mapping }, tools)
   const data = await planData({ ...inventory, mapping }, context)
   const services = pending.map((saved) => {
-    const mapped = mapSpec(saved, mapping)
+    const manualLabels = getManualDeployLabels(saved)
+    const mapped = mapSpec({ ...saved, Labels: { ...labelsOf(saved), ...manualLabels } }, mapping)
     const dataNodes = data.findDataNodes(saved.Name)
     // If the spec does not define a share, the share's volume exists only on the nodes where it is recreated.
     const { localVolumes } = getServiceData(mountsOf(saved))
@@ -131,6 +145,7 @@ async function planDefinition(inventory: Inventory, mapping: NodeMapping, contex
       name: saved.Name,
       saved,
       mapped,
+      wasAutomatic: Object.keys(manualLabels).length > 0,
       spec,
       dataNodes,
       nodes,
@@ -160,7 +175,7 @@ async function planDefinition(inventory: Inventory, mapping: NodeMapping, contex
 
 export type DefinitionPlan = Awaited<ReturnType<typeof planDefinition>>
 
-function createSteps(plan: DefinitionPlan, tools: RebuildTools): Step[] {
+function createSteps(plan: DefinitionPlan, outcomes: string[], tools: RebuildTools): Step[] {
   const { definition, live, services, objects, data, secrets } = plan
   const isolate = isolateFailures()
   const specs = new Map(services.map(({ name, spec }) => [name, spec]))
@@ -217,10 +232,21 @@ function createSteps(plan: DefinitionPlan, tools: RebuildTools): Step[] {
     ...services
       .filter(({ spec, archive }) => archive !== null || isApp(labelsOf(spec)))
       .map((service) => isolate([service.name], restoreImageStep(service, specs, tools))),
-    ...data.restores.map((restore) => {
+    ...[...data.restores, ...data.shareRestores].map((restore) => {
       const database = specs.get(restore.backup.name)
       const passwords = database === undefined ? [] : secrets.findChangedLogins(database)
-      return isolate(restore.services, restoreVolumeStep({ ...restore, passwords }, specs, tools))
+      const step = restoreVolumeStep({ ...restore, passwords }, specs, tools)
+      return isolate(restore.services, {
+        ...step,
+        async *run(steps, signal) {
+          const outcome = yield* step.run(steps, signal)
+          if (restore.share !== undefined)
+            outcomes.push(
+              outcome.state === 'skipped' ? outcome.detail : `${restore.share.address} holds its backup`,
+            )
+          return outcome
+        },
+      })
     }),
     // Databases start first, because many apps exit if their database does not respond.
     ...databases.map(({ name, mapped }) => isolate([name], createStep(mapped))),

@@ -4,9 +4,9 @@ import { isUsable } from '../../../shared/model/backup.ts'
 import type { ClusterDefinition } from '../../../shared/model/clusterDefinition.ts'
 import type { DataRisk } from '../../../shared/model/dataRisk.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import { volumeKind } from '../../../shared/storage/shareOptions.ts'
+import { shareAddress, volumeKind } from '../../../shared/storage/shareOptions.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
-import { formatList } from '../../core/actions/consequence.ts'
+import { consequence, formatList } from '../../core/actions/consequence.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { getServiceData } from '../../core/state/records/mountsRecord.ts'
 import { labelsOf } from '../apps/index.ts'
@@ -39,6 +39,8 @@ export async function planData(
     readonly node: SwarmNode
   }> = []
   const shares: string[] = []
+  const shareRestores: Array<Required<Omit<VolumeRestore, 'passwords'>>> = []
+  const skippedShares: string[] = []
   const outdated: string[] = []
   const ranOn = (name: string, nodeId: string | null): boolean =>
     definition.services.some((each) => each.name === name && each.nodeIds.includes(nodeId ?? ''))
@@ -69,8 +71,28 @@ export async function planData(
     const { from, to: node } = pair
     const saved = definition.volumes.find((each) => each.name === volume && each.nodeId === from.id)
     const kind = saved === undefined ? 'local' : volumeKind(saved.driver, saved.options)
-    if (kind === 'nfs' || kind === 'cifs') {
-      shares.push(volume ?? name)
+    const sharer = [...liveServices.values()].find(
+      (each) => item.services.includes(each.name) && !services.includes(each.name),
+    )
+    if (saved !== undefined && (kind === 'nfs' || kind === 'cifs')) {
+      const { driver, options, labels } = saved
+      const share = { address: shareAddress(options) ?? saved.name, volume: { driver, options } }
+      shares.push(saved.name)
+      if (sharer !== undefined || services.length === 0) skippedShares.push(saved.name)
+      else if (backup === undefined)
+        addRisk(
+          `${name} has no usable backup.`,
+          `Services start with the current contents of ${share.address}.`,
+        )
+      else {
+        shareRestores.push({ backup, node, volume: saved.name, services, labels, share })
+        if (named === undefined)
+          addRisk(
+            `The matching backup of ${name} is missing or damaged.`,
+            `If the share is empty, the backup from ${formatTime(backup.createdAt)} is restored instead.`,
+          )
+        else if (series.some(({ createdAt }) => createdAt > backup.createdAt)) outdated.push(name)
+      }
       continue
     }
     locations.push({ services, oldNodeId: from.id, node })
@@ -106,9 +128,6 @@ export async function planData(
         'Choose a different replacement for each node that had this volume.',
       )
     else {
-      const sharer = [...liveServices.values()].find(
-        (each) => item.services.includes(each.name) && !services.includes(each.name),
-      )
       if (sharer !== undefined && state === 'absent')
         addRisk(
           `${sharer.name} keeps its own ${volume}, so it would no longer share that data.`,
@@ -150,11 +169,13 @@ export async function planData(
         service,
         volumes: writtenShares,
         text: `${service} writes to the same network share as in ${definition.cluster}.`,
-        detail: 'If the original service still runs, stop it first. The share’s backup is not loaded.',
+        detail: 'If the original service still runs, stop it first.',
       })
   }
   return {
     restores,
+    // A share comes before its subfolders, because their files would make the share count as not empty.
+    shareRestores: shareRestores.toSorted((a, b) => a.share.address.length - b.share.address.length),
     risks,
     /** Prefers the nodes on which the service ran, because other nodes can have stale volumes with the same name. */
     findDataNodes: (service: string): SwarmNode[] => {
@@ -163,10 +184,17 @@ export async function planData(
       return [...new Set((used.length > 0 ? used : all).map(({ node }) => node))]
     },
     notes: [
+      ...shareRestores.map(({ backup, share }) =>
+        consequence(
+          'ok',
+          `${backup.name} is restored into ${share.address} if that share is empty.`,
+          `Backed up at ${formatTime(backup.createdAt)}. A share that has files does not change.`,
+        ),
+      ),
       ...describeList(
         'warn',
         'Network shares are mounted with their current contents',
-        shares,
+        skippedShares,
         'If a share was lost too, restore its backup in place afterward.',
       ),
       ...describeList(

@@ -26,6 +26,8 @@ export interface RebuildPlan {
   readonly hasNoEffect?: boolean
   /** The result if every step succeeds. */
   readonly result: string
+  /** The steps add outcomes that the plan cannot predict. These are appended to the result. */
+  readonly outcomes?: readonly string[]
 }
 
 /**

@@ -18,6 +18,7 @@ import {
   type DatabaseLogin,
   type StoredBackup,
 } from '../backups/index.ts'
+import { createVolume, type DriverConfig } from '../storage/index.ts'
 import { formatTime } from './rebuildPlan.ts'
 import type { RebuildContext, RebuildTools } from './rebuildTools.ts'
 
@@ -30,6 +31,8 @@ export interface VolumeRestore {
   readonly labels: Readonly<Record<string, string>>
   /** The names of the services that must wait for the data. */
   readonly services: readonly string[]
+  /** Set if the volume is a network share, which gets the backup only if it is empty. */
+  readonly share?: { readonly address: string; readonly volume: DriverConfig }
   readonly passwords?: readonly DatabaseLogin[]
 }
 
@@ -74,11 +77,11 @@ export function restoreVolumeStep(
   specs: ReadonlyMap<string, RawSpec>,
   tools: RebuildTools,
 ): Step {
-  const { backup, node, volume, services, passwords = [] } = restore
+  const { backup, node, volume, services, share = null, passwords = [] } = restore
   return {
     title: `Restore ${backup.name} on ${node.hostname}`,
     async *run(steps, signal) {
-      if ((await readVolumeState(restore, { tools, signal })) === 'restored')
+      if (share === null && (await readVolumeState(restore, { tools, signal })) === 'restored')
         return { state: 'done', detail: 'Restored by an earlier run' }
       const spec = specs.get(backup.kind === 'volume' ? (services[0] ?? '') : backup.name)
       if (backup.kind !== 'volume' && spec === undefined)
@@ -107,7 +110,14 @@ export function restoreVolumeStep(
         node,
         volume,
         server,
+        share,
         database: server === null ? null : databaseStorage(spec),
+      }
+      if (share !== null) {
+        const engine = await (await tools.nodeHost(node.id, signal)).engine(signal)
+        await createVolume(engine, { ...share.volume, name: volume, labels: restore.labels }, signal)
+        // A share needs no journal entry, because a marker file in the share identifies an interrupted restore.
+        return yield* restoreIntoNewVolume(target, { tools, steps, onRestored: () => {} }, signal)
       }
       record(false)
       return yield* restoreIntoNewVolume(target, { tools, steps, onRestored: () => record(true) }, signal)

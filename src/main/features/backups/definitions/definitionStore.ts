@@ -121,8 +121,9 @@ export function createDefinitionStore({ backupStore, isEncrypted, log }: Deps) {
 
     /** The definitions of all swarms, newest first. Does not need the passphrase. */
     list: async (destination: string, signal: AbortSignal): Promise<DefinitionSummary[]> => {
-      const { definitions, sizes } = await scan(destination, DEFINITIONS_FOLDER, signal)
-      if (definitions.length === 0) return []
+      const { definitions, sizes, isAllReadable } = await scan(destination, DEFINITIONS_FOLDER, signal)
+      // Listing the backups also reports unreadable manifests as a problem of the destination.
+      if (definitions.length === 0 && isAllReadable) return []
       const backups = (await backupStore.list(destination, signal)).filter(isUsable)
       const present = new Set([...sizes.keys(), ...backups.map(({ path }) => path)])
       return definitions.map((each) => ({

@@ -180,3 +180,21 @@ test.each([
   const expired = findExpiredDefinitions(earlier, savedOn(5, { missingCount }), { copies: 2, days })
   expect(expired.map(({ path }) => path)).toEqual(expected)
 })
+
+test(
+  'reports an unreadable manifest on its destination until it is repaired',
+  async () => {
+    const { folder, list, backUp } = await setUp('unreadable', 'auth')
+    const { path } = await backUp()
+    const intact = readFileSync(join(folder, path))
+    const readProblem = async (content: Buffer) => {
+      writeFileSync(join(folder, path), content)
+      await list()
+      const all = await demo.app.handlers.backups.destinations(undefined, demo.context)
+      return all.find(({ name }) => name === 'unreadable')?.problem
+    }
+    expect((await readProblem(intact.subarray(0, 20)))?.hint).toContain(path)
+    expect(await readProblem(intact)).toBeNull()
+  },
+  TIMEOUT_MS,
+)
