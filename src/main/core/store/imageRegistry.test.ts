@@ -76,3 +76,12 @@ it('deletes blobs at startup that have been unused for two weeks', async () => {
   await createImageRegistry(folder)
   expect([first, second].map((path) => path !== undefined && existsSync(path))).toEqual([true, false])
 })
+
+it('keeps an upload when another process opens the same folder', async () => {
+  const started = await request('/v2/app/blobs/uploads/', { method: 'POST' })
+  const location = started.headers.get('location') ?? ''
+  await request(location, { method: 'PATCH', body: 'lay' })
+  await createImageRegistry(folder)
+  const finished = await request(`${location}?digest=${digestOf('layer')}`, { method: 'PUT', body: 'er' })
+  expect(finished.status).toBe(201)
+})

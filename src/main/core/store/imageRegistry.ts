@@ -33,8 +33,9 @@ const MAX_MANIFEST_BYTES = 4 * 1024 * 1024
 
 export async function createImageRegistry(folder: string): Promise<ImageRegistry> {
   const uploads = join(folder, 'uploads')
-  await rm(uploads, { recursive: true, force: true })
   await mkdir(uploads, { recursive: true })
+  // Recent uploads may belong to another process that shares the data folder.
+  await removeUnused(uploads, DAY_MS)
   await removeUnused(folder)
   const login = { username: 'swarmdeck', password: randomBytes(24).toString('base64url') }
   const expected = Buffer.from(
@@ -178,12 +179,12 @@ async function touchAndGetSize(path: string): Promise<number | null> {
   }
 }
 
-async function removeUnused(folder: string): Promise<void> {
+async function removeUnused(folder: string, maxAgeMs = RETENTION_MS): Promise<void> {
   for (const name of await readdir(folder)) {
     const path = join(folder, name)
     // Another process that shares the folder may have deleted the file.
     const used = await stat(path).catch(() => null)
-    if (used !== null && used.isFile() && Date.now() - used.mtimeMs > RETENTION_MS)
+    if (used !== null && used.isFile() && Date.now() - used.mtimeMs > maxAgeMs)
       await rm(path, { force: true })
   }
 }
