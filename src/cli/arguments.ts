@@ -3,6 +3,9 @@ import { parseArgs } from 'node:util'
 import { findClosest } from '../main/core/compose/validate/suggest.ts'
 
 export const usage = `Usage: swarmdeck [options]         open Swarmdeck in a window, or in the browser without Electron
+       swarmdeck plan STACK        show what a deploy would change (swarmdeck plan --help)
+       swarmdeck deploy STACK      deploy a stack and wait for the result
+       swarmdeck status [STACK]    show the health of a swarm or stack
        swarmdeck serve [options]   run the browser host with its REST API (swarmdeck serve --help)
        swarmdeck service install   install it as a systemd service (swarmdeck service --help)
   --demo       open the demo swarm
@@ -23,7 +26,10 @@ const options = {
   help: { type: 'boolean', short: 'h' },
 } as const
 
+export type StackVerb = 'plan' | 'deploy' | 'status'
+
 export type Command =
+  | { readonly kind: 'stack'; readonly verb: StackVerb; readonly args: readonly string[] }
   | { readonly kind: 'open'; readonly forWindow: readonly string[]; readonly forBrowser: readonly string[] }
   | { readonly kind: 'serve'; readonly args: readonly string[] }
   | { readonly kind: 'service'; readonly args: readonly string[] }
@@ -35,6 +41,15 @@ export type Command =
 export function parseCommand(args: readonly string[]): Command {
   const [verb, ...rest] = args
   if (verb === 'serve' || verb === 'service') return { kind: verb, args: rest }
+  // The Docker CLI takes its connection options before the command, so scripts have them there.
+  const verbAt = /^(-H|--host|--context)$/.test(verb ?? '')
+    ? 2
+    : /^(-H|--host=|--context=)/.test(verb ?? '')
+      ? 1
+      : 0
+  const stackVerb = args[verbAt]
+  if (stackVerb === 'plan' || stackVerb === 'deploy' || stackVerb === 'status')
+    return { kind: 'stack', verb: stackVerb, args: args.toSpliced(verbAt, 1) }
   const { values, tokens } = parseArgs({
     args: [...args],
     options,
@@ -45,7 +60,10 @@ export function parseCommand(args: readonly string[]): Command {
   const switches: string[] = []
   for (const token of tokens) {
     if (token.kind === 'positional') {
-      return { kind: 'refused', reason: describeUnknown('command', token.value, ['serve', 'service']) }
+      return {
+        kind: 'refused',
+        reason: describeUnknown('command', token.value, ['serve', 'service', 'plan', 'deploy', 'status']),
+      }
     }
     if (token.kind !== 'option') continue
     if (isKnownOption(token.name)) {
@@ -83,7 +101,7 @@ const chromiumSwitch =
 
 const isKnownOption = (name: string): name is keyof typeof options => Object.hasOwn(options, name)
 
-function describeUnknown(kind: string, given: string, known: readonly string[]): string {
+export function describeUnknown(kind: string, given: string, known: readonly string[]): string {
   const suggestion = findClosest(given, known)
   return `Unknown ${kind} ${given}.${suggestion === null ? '' : ` Did you mean ${suggestion}?`}`
 }

@@ -9,7 +9,6 @@ import { parseCommand, usage } from './arguments.ts'
 import { findLaunchProblem, explainLaunchFailure } from './launchProblems.ts'
 import { findElectronPackage, ensureElectron } from './electronBinary.ts'
 import { ensureNode } from './ensureNode.ts'
-import { runServiceCommand } from './service.ts'
 
 /** The first Node version whose SQLite module supports a busy timeout. */
 const MIN_NODE_VERSION = [22, 16] as const
@@ -19,9 +18,17 @@ const command = parseCommand(process.argv.slice(2))
 if (command.kind === 'help') console.log(usage)
 else if (command.kind === 'version') console.log(version)
 else if (command.kind === 'serve') await serve(command.args)
-else if (command.kind === 'service') {
+else if (command.kind === 'stack') {
+  const { verb, args } = command
+  await runOnSupportedNode([verb, ...args], async () => {
+    hideExperimentalWarnings()
+    const { runInProcess } = await import('./stack/runInProcess.ts')
+    await runInProcess(verb, args)
+  })
+} else if (command.kind === 'service') {
   const { args } = command
   await runOnSupportedNode(['service', ...args], async () => {
+    const { runServiceCommand } = await import('./service.ts')
     // cli.js is the built version of this file.
     process.exitCode = await runServiceCommand(args, resolve(import.meta.dirname, 'cli.js'))
   })

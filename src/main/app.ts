@@ -100,7 +100,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     all: lateBinding<AllFeatures>('all features'),
   }
   const core = await openCore(deps, {
-    recorder: (id) => lateBindings.activity.get().activity.recorder(id),
+    recorder: (id) => (deps.isOneShot ? null : lateBindings.activity.get().activity.recorder(id)),
     goneAddress: findStaleAddress,
   })
   const { store, clusters, nodeLinks } = core

@@ -64,7 +64,7 @@ export async function openCore(
     .catch((error: unknown) => deps.log('error', 'Saved secrets could not be read', { error }))
   const open = openHost(transportDeps)
   const nodeLinks = lateNodeLinks.set(new AllNodeLinks({ clusters, store, openHost: open, transportDeps }))
-  const stopConnecting = connectNodes(clusters, nodeLinks)
+  const stopConnecting = deps.isOneShot ? () => {} : connectNodes(clusters, nodeLinks)
   return {
     deps,
     self: { via: deps.host, user: deps.user },

@@ -51,6 +51,13 @@ export interface AppDeps {
   }) => Promise<{ socketPath: string; close(): Promise<void> }>
   /** Whether to record metrics for saved clusters that nobody is viewing. Default: false. */
   readonly worksInBackground?: boolean
+  /**
+   * True for a single terminal command. The command may share its data folder with a running Swarmdeck, so it recovers no
+   * interrupted work and records no activity.
+   */
+  readonly isOneShot?: boolean
+  /** Whether registry credentials are sent to the cluster. Default: true. */
+  readonly sendsRegistryAuth?: boolean
   /** The pause between background checks of mounted shares. Default: 30 seconds. */
   readonly shareCheckIntervalMs?: number
   /** Allows requests to the clusters' domains. Tests omit this, so that they never contact a real host. */

@@ -85,6 +85,8 @@ export const stacksContract = {
       source: stackSource,
       prune: z.boolean().default(false),
       resolveImage: resolveImage.default('always'),
+      /** Gives a config or secret whose content changed a versioned name, instead of reporting a conflict. */
+      versionObjects: z.boolean().optional(),
     }),
     stackPlan,
     {

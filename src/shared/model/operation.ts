@@ -102,6 +102,8 @@ export const operationStep = z.object({
   title: z.string(),
   state: z.enum(['waiting', 'running', 'done', 'failed', 'skipped']),
   detail: z.string(),
+  /** True while a running step only waits for a change that Docker has accepted. */
+  accepted: z.boolean().optional(),
   result: commandResult.optional(),
 })
 export type OperationStep = z.infer<typeof operationStep>

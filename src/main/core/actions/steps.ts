@@ -231,7 +231,8 @@ class StepTracker {
   }
 
   mark(index: number, state: OperationStep['state'], detail: string): void {
-    this.#list[index] = { title: this.step(index).title, state, detail }
+    const accepted = state === 'running' && this.#accepted.has(index)
+    this.#list[index] = { title: this.step(index).title, state, detail, ...(accepted && { accepted }) }
   }
 
   blockDependents(index: number): void {

@@ -1,6 +1,6 @@
 // Swarmdeck's persistent state, in one SQLite file in the data folder.
 import type { DatabaseSync } from 'node:sqlite'
-import type { Log, SecretStore } from '../deps.ts'
+import type { AppDeps } from '../deps.ts'
 import { auditLog, type AuditLog } from './auditLog.ts'
 import { Secrets } from './secrets.ts'
 import { openDatabase } from './database.ts'
@@ -18,14 +18,16 @@ export interface Store {
 }
 
 /** Opens the database and decrypts its secrets. Errors: `store.failed`, in which case nothing is overwritten. */
-export async function openStore(deps: { dataDir: string; secrets: SecretStore; log: Log }): Promise<Store> {
+export async function openStore(
+  deps: Pick<AppDeps, 'dataDir' | 'secrets' | 'log' | 'isOneShot'>,
+): Promise<Store> {
   const database = openDatabase(deps.dataDir)
   const secrets = new Secrets(database, deps.secrets, deps.log)
   const audit = auditLog(database, deps.log)
   let swarms: SeenSwarms
   try {
     await secrets.load()
-    audit.detachInterrupted()
+    if (!deps.isOneShot) audit.detachInterrupted()
     swarms = seenSwarms(database)
   } catch (error) {
     database.close()

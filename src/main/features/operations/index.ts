@@ -34,10 +34,13 @@ export function createOperationsFeature(
   const replicaStore = createReplicaChangeStore(store.database)
   const unfinished = createOperationJournal(store.database)
   const locations = pinStore(store.database)
+  // A terminal command exits too soon to finish a recovery, so abandoned work is left for the app.
+  const recoverable = <Journal extends { abandoned(): unknown }>(journal: Journal): Journal =>
+    deps.isOneShot ? { ...journal, abandoned: () => [] } : journal
   const actions = createActionRegistry(actionTable)
   const lateOperations = lateBinding<Operations>('operations')
   const pins = releasePins({
-    store: locations,
+    store: recoverable(locations),
     clusters,
     log,
     isHeld: (serviceId) => unfinished.recoveries().some(({ state }) => holdsPin(state, serviceId)),
@@ -52,10 +55,16 @@ export function createOperationsFeature(
   const operations = lateOperations.set(
     new Operations({ clusters, audit, log, tools, unfinished, work, actions, guard }),
   )
-  const interrupted = unfinished.abandoned()
+  const interrupted = recoverable(unfinished).abandoned()
   onInterrupted(interrupted)
   const stopReporting = reportInterrupted({ unfinished: interrupted, clusters, operations })
-  const stopRestoring = restoreReplicas({ store: replicaStore, clusters, operations, log, caller: self })
+  const stopRestoring = restoreReplicas({
+    store: recoverable(replicaStore),
+    clusters,
+    operations,
+    log,
+    caller: self,
+  })
   return {
     operations,
     journal: unfinished,

@@ -1,7 +1,7 @@
 // Registry credentials, saved in Swarmdeck or read from the Docker CLI.
 import type { Core } from '../../core/core.ts'
 import { createDockerCredentials } from './dockerCredentials.ts'
-import type { RegistryAuthConfig } from '../../core/images/credentials.ts'
+import type { RegistryAuthConfig, RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { registriesHandlers } from './handlers.ts'
 import { createRegistries } from './registries.ts'
 import { createRegistryAuthLookup } from './registryAuth.ts'
@@ -25,9 +25,11 @@ export function createRegistriesFeature({ store, clusters, deps }: Core) {
   })
   const savedCredentials = (server: string): RegistryAuthConfig | null => credentials.saved(server)
   const engine = clusters.engine.bind(clusters)
+  const logins: RegistryAuthProvider =
+    deps.sendsRegistryAuth === false ? async () => null : createRegistryAuthLookup(deps, savedCredentials)
   return {
     adoptLogin: credentials.adopt.bind(credentials),
-    logins: createRegistryAuthLookup(deps, savedCredentials),
+    logins,
     savedCredentials,
     tools: () => ({ savedCredentials }),
     handlers: { registries: registriesHandlers({ registries: credentials, engine, audit: store.audit }) },

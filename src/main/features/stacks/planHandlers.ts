@@ -24,6 +24,7 @@ import {
   readNewestSource,
   renameChangedObjects,
 } from './planLatestCommit.ts'
+import { versionObjects } from './versionObjects.ts'
 import type { StackTools } from './stackTools.ts'
 import { findLiveRevisions } from './liveRevisions.ts'
 import { isNewer, upgradeTemplate } from './templates/upgradeTemplate.ts'
@@ -87,13 +88,11 @@ export function stackPlanHandlers({
       ),
     plan: async (request, { signal }) => {
       const resolved = withInheritedVariables(request.source, stacks)
-      return (
-        await planSource(
-          await getPlanContext(request.connectionId, signal),
-          { ...request, ...resolved },
-          signal,
-        )
-      ).plan
+      const context = await getPlanContext(request.connectionId, signal)
+      const versioned = request.versionObjects
+        ? await versionObjects(context.engine, request.stack, resolved.source, signal)
+        : {}
+      return (await planSource(context, { ...request, ...resolved, ...versioned }, signal)).plan
     },
     planRevision: async (request, { signal }) =>
       (await planRevision(await getPlanContext(request.connectionId, signal), request, signal)).held.plan,

@@ -29,6 +29,8 @@ export interface PlanRequest {
   readonly source: StackSource
   /** Inherited variables whose values are no longer available. */
   readonly lost?: LostVariables | null
+  /** IDs of the configs and secrets whose content is known to match the files. */
+  readonly matchingIds?: ReadonlySet<string>
   readonly prune: boolean
   readonly resolveImage: StackPlan['resolveImage']
   /** Set for a rollback. Pins that revision's images and suppresses the warning about outdated files. */
@@ -82,7 +84,8 @@ export async function planSource(
       files: request.source.files,
       file,
       hasSecretValue: (name) => !secretsWithoutValue.has(name),
-      isSameSecret: (id, data) => matchesFingerprint(fingerprints, id, data),
+      isSameSecret: (id, data) =>
+        request.matchingIds?.has(id) === true || matchesFingerprint(fingerprints, id, data),
       findings: [
         ...(request.rollbackTarget !== undefined ? [] : findOutdatedFiles(source, history)),
         ...problems.flatMap((problem) => (problem.severity === 'warning' ? [toFinding(problem)] : [])),

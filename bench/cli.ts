@@ -1,0 +1,104 @@
+// Times whole processes: `swarmdeck --help` against an empty Node.js, and `swarmdeck deploy` against
+// `docker stack deploy --detach=false`. Both deploys wait until every task runs.
+import { execFile } from 'node:child_process'
+import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpus, loadavg } from 'node:os'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { ensureBuilt } from '../scripts/ensureBuilt.ts'
+import { findLab } from './helpers/findLab.ts'
+import { createLabDocker } from './helpers/labDocker.ts'
+import { computeStats, formatMs, formatTable } from './helpers/stats.ts'
+
+const execute = promisify(execFile)
+const SERVICE_COUNT = Number(process.env['BENCH_SERVICES'] ?? 20)
+const DOCKER = process.env['BENCH_DOCKER'] ?? 'docker'
+const CLI = join(import.meta.dirname, '../out/main/cli.js')
+const HELP_ROUNDS = 30
+const DEPLOY_TIMEOUT_MS = 15 * 60_000
+
+type Run = () => Promise<unknown>
+
+export async function bench({ rounds = 3 }: { rounds?: number }): Promise<void> {
+  const dockerVersion = (await execute(DOCKER, ['--version'])).stdout.trim()
+  if (Number(/\d+/.exec(dockerVersion)?.[0]) < 26)
+    throw new Error('This benchmark needs Docker CLI 26 or newer. Set BENCH_DOCKER to its path.')
+  await ensureBuilt()
+  const help = await compare(HELP_ROUNDS, [
+    () => execute(process.execPath, [CLI, '--help']),
+    () => execute(process.execPath, ['-e', '0']),
+  ])
+  const deploy = await compareDeploys(rounds)
+  const text = [
+    '# The command line, as whole processes',
+    '',
+    `\`npm run bench -- cli\`. Medians of ${HELP_ROUNDS} starts and ${rounds} deploys over SSH. ${dockerVersion}.`,
+    'Docker verifies the services one after another, and Swarmdeck verifies them at the same time.',
+    `${cpus().length} CPUs (${cpus()[0]?.model ?? 'unknown'}), load ${loadavg()[0]?.toFixed(1) ?? '?'}.`,
+    '',
+    formatTable(
+      ['Command', 'Baseline', 'Swarmdeck time', 'Baseline time', 'Ratio'],
+      [
+        ['`--help`', '`node -e 0`', ...help],
+        [`\`deploy\`, ${SERVICE_COUNT} new services`, '`docker stack deploy --detach=false`', ...deploy],
+      ],
+    ),
+    '',
+  ].join('\n')
+  console.log(text)
+  if (SERVICE_COUNT === 20) writeFileSync(join(import.meta.dirname, 'results/cli.md'), text)
+}
+
+/** Alternates the order of the two commands. Returns their medians and the ratio. */
+async function compare(rounds: number, runs: readonly [Run, Run], cleanUp?: Run): Promise<string[]> {
+  const samples: [number[], number[]] = [[], []]
+  for (let round = 0; round < rounds; round += 1)
+    for (const index of round % 2 === 0 ? ([0, 1] as const) : ([1, 0] as const)) {
+      const start = performance.now()
+      await runs[index]()
+      samples[index].push(performance.now() - start)
+      await cleanUp?.()
+    }
+  const [ours, baseline] = [computeStats(samples[0]).median, computeStats(samples[1]).median]
+  return [formatMs(ours), formatMs(baseline), (ours / baseline).toFixed(2)]
+}
+
+async function compareDeploys(rounds: number): Promise<string[]> {
+  const lab = await findLab()
+  const { home, env, close } = createLabDocker(lab)
+  try {
+    const host = ['-H', `ssh://root@${lab.net}.11`]
+    const file = join(home, 'stack.yml')
+    const service = { image: 'registry.lab:5000/web:1.0', stop_grace_period: '1s' }
+    const services = Object.fromEntries(
+      Array.from({ length: SERVICE_COUNT }, (_, index) => [`part${index}`, service]),
+    )
+    writeFileSync(file, JSON.stringify({ version: '3.8', services }))
+    mkdirSync(join(home, '.ssh'))
+    copyFileSync(join(lab.folder, 'id_ed25519'), join(home, '.ssh/id_ed25519'))
+    writeFileSync(
+      join(home, '.ssh/known_hosts'),
+      `${lab.net}.11 ${readFileSync(join(lab.folder, 'node1/host_key.pub'), 'utf8')}`,
+    )
+    const timeout = DEPLOY_TIMEOUT_MS
+    const docker = (...args: string[]) => execute(DOCKER, [...host, 'stack', ...args], { env, timeout })
+    // Each run has its own stack, because a removed network lingers for a moment.
+    let run = 0
+    const deploy = () => ['deploy', '--detach=false', '-q', '-c', file, `benchcli${++run}`]
+    return await compare(
+      rounds,
+      [
+        () =>
+          execute(process.execPath, [CLI, ...host, ...deploy()], {
+            env: { HOME: home, PATH: process.env['PATH'] },
+            timeout,
+          }),
+        () => docker(...deploy()),
+      ],
+      () => docker('rm', '--detach=false', `benchcli${run}`),
+    )
+  } finally {
+    close()
+    lab.down()
+  }
+}

@@ -1,0 +1,130 @@
+// Confirms a plan, applies it, and reports the result.
+import { AppError } from '../../shared/errors.ts'
+import type { Operation, OperationStep } from '../../shared/model/operation.ts'
+import type { StackPlan } from '../../shared/model/stack.ts'
+import { errorMessage } from '../../shared/util/errorMessage.ts'
+import { readFailedTasks } from './failedTasks.ts'
+import { hasChanges } from './formatPlan.ts'
+import type { Report } from './report.ts'
+import type { Session } from './session.ts'
+import { formatReason } from './status.ts'
+
+type Result = NonNullable<Report['deploy']>
+
+const HEALTH_TIMEOUT_MS = 30_000
+const FAILURE_KINDS = new Set(['serviceDown', 'crashLooping', 'serviceDegraded', 'updatePaused'])
+
+/** Returns the exit code. */
+export async function deploy(session: Session, plan: StackPlan, report: Report): Promise<number> {
+  const { client, connectionId, options, terminal } = session
+  const { stack } = plan
+  if (!(await confirmPlan(session, plan)) || terminal.interrupt.aborted)
+    throw new AppError('cancelled', 'The deploy was canceled.', { hint: 'Nothing was changed.' })
+  const deadline = session.startDeadline()
+  // This call has no signal, because a canceled call would leave it unknown whether the deploy started.
+  const started = await client.actions.run({
+    connectionId,
+    action: { kind: 'stack.deploy', stack, plan: plan.id, acceptDataLoss: options.yes },
+  })
+  let result = await follow(session, started, deadline)
+  if (result.state === 'converged' && !options.detach) {
+    const problems = await checkUnchangedServices(session, plan)
+    if (problems.length > 0) result = { ...result, state: 'failed', detail: problems.join('\n') }
+  }
+  report.deploy = result
+  if (result.state === 'converged' || result.state === 'detached') {
+    if (!options.quiet) terminal.out({ text: `${stack}: ${result.detail}.`, color: 'green' })
+    return 0
+  }
+  const outcome =
+    result.state === 'timedOut' ? 'timed out' : result.state === 'stopped' ? 'was interrupted' : 'failed'
+  terminal.err({ text: `Error: The deploy of ${stack} ${outcome}. ${result.detail}`, color: 'red' })
+  if (outcome !== 'failed')
+    terminal.err('The applied changes continue on the cluster. Check them with swarmdeck status.')
+  if (result.state === 'rolledBack')
+    terminal.err('The failed services were rolled back. Other changes remain applied.')
+  if (terminal.interrupt.aborted) return 1
+  report.failedTasks = await readFailedTasks(session, plan, result)
+  for (const { task, error, log } of report.failedTasks)
+    terminal.err(`Task ${task}: ${error ?? 'failed'}`, ...log.map((line) => `  | ${line}`))
+  return 1
+}
+
+async function confirmPlan({ options, terminal }: Session, plan: StackPlan): Promise<boolean> {
+  if (options.yes) return true
+  if (plan.dataRisks?.length)
+    throw new AppError('data.atRisk', 'The plan endangers data, so nothing was changed.', {
+      hint: 'Change the files, or pass --yes to continue without the current data.',
+    })
+  if (terminal.confirm === null || options.files.includes('-') || !hasChanges(plan)) return true
+  return terminal.confirm(`Deploy ${plan.stack}?`)
+}
+
+async function follow(
+  { client, options, terminal }: Session,
+  started: Operation,
+  deadline: AbortSignal,
+): Promise<Result> {
+  let operation = started
+  const printed = new Map<string, string>()
+  const printStep = ({ title, state, detail }: OperationStep): void => {
+    const text = state === 'done' ? detail || 'Done' : detail
+    // A countdown would otherwise print a line per second for every service.
+    const key = text.replaceAll(/\d+ s\b/g, '')
+    if (options.quiet || text === '' || printed.get(title) === key) return
+    printed.set(title, key)
+    terminal.err({ text: `${title}: ${text}`, color: state === 'failed' ? 'red' : undefined })
+  }
+  const watchUntil = async (isDone: () => boolean, call: { signal?: AbortSignal }): Promise<void> => {
+    for await (const { operations } of client.actions.watch(undefined, call)) {
+      operation = operations.find(({ id }) => id === started.id) ?? operation
+      operation.steps.forEach(printStep)
+      if (operation.state !== 'running' || isDone()) return
+    }
+  }
+  const canDetach = () =>
+    options.detach &&
+    operation.steps.length > 0 &&
+    operation.steps.every(({ state, accepted }) => state === 'done' || accepted === true)
+
+  await watchUntil(canDetach, { signal: deadline }).catch((error: unknown) => {
+    if (!deadline.aborted) throw error
+  })
+  const wasAccepted = canDetach()
+  const lastProgress = operation.detail
+  if (operation.state === 'running') {
+    // Requests that are in progress finish first, within their own timeout, so that the result lists every applied change.
+    await client.actions.detach({ operationId: started.id })
+    await watchUntil(() => false, {})
+  }
+  const { state, steps, error } = operation
+  const detail = error === null ? operation.detail : `${error.message} ${error.hint}`
+  if (state !== 'stopped') return { state, steps, detail }
+  if (wasAccepted && canDetach())
+    return { state: 'detached', steps, detail: 'Docker accepted the changes, which continue on the cluster' }
+  if (deadline.aborted && !terminal.interrupt.aborted)
+    return { state: 'timedOut', steps, detail: `${lastProgress}. ${detail}` }
+  return { state, steps, detail }
+}
+
+/** A deploy skips unchanged services whose tasks are running, which includes a crash loop between two crashes. */
+async function checkUnchangedServices(
+  { client, connectionId, options }: Session,
+  plan: StackPlan,
+): Promise<string[]> {
+  const ids = new Set(
+    plan.items.filter(({ kind, verb }) => kind === 'service' && verb === 'leave').map(({ id }) => id),
+  )
+  if (ids.size === 0) return []
+  try {
+    const call = { signal: AbortSignal.timeout(HEALTH_TIMEOUT_MS) }
+    const { reasons } = await client.cluster.health({ connectionId }, call)
+    return reasons
+      .filter(({ kind, link }) => FAILURE_KINDS.has(kind) && ids.has(link?.id ?? ''))
+      .map((reason) => `An unchanged service is unhealthy: ${formatReason(reason)}`)
+  } catch (error) {
+    return [
+      `The changes were applied, but the health of ${options.stack} could not be read: ${errorMessage(error)}`,
+    ]
+  }
+}

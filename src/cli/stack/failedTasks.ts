@@ -1,0 +1,50 @@
+// Finds the tasks that made a deploy fail, with their last log lines.
+import type { StackPlan } from '../../shared/model/stack.ts'
+import { errorMessage } from '../../shared/util/errorMessage.ts'
+import type { FailedTask, Report } from './report.ts'
+import type { Session } from './session.ts'
+
+const LOG_LINES = 20
+const MAX_SERVICES = 10
+const READ_TIMEOUT_MS = 15_000
+
+/** Never throws, because a missing log must not hide the result of the deploy. */
+export async function readFailedTasks(
+  { client, connectionId, terminal }: Session,
+  plan: StackPlan,
+  { steps }: NonNullable<Report['deploy']>,
+): Promise<FailedTask[]> {
+  const timeout = AbortSignal.timeout(READ_TIMEOUT_MS)
+  const call = { signal: AbortSignal.any([terminal.interrupt, timeout]) }
+  const found: FailedTask[] = []
+  try {
+    const { members } = await client.stacks.get({ connectionId, stack: plan.stack }, call)
+    const failing = members.filter(
+      ({ name, health }) =>
+        !['running', 'complete', 'stopped'].includes(health) ||
+        steps.some(({ title, state }) => state === 'failed' && title.endsWith(` ${name}`)),
+    )
+    for (const service of failing.slice(0, MAX_SERVICES)) {
+      const tasks = await client.services.tasks({ connectionId, service: service.id }, call)
+      const [task] = tasks
+        .filter(({ phase }) => phase === 'failed')
+        .toSorted((a, b) => Date.parse(b.createdAt) - Date.parse(a.createdAt))
+      if (task === undefined) continue
+      const log: string[] = []
+      found.push({ service: service.name, task: task.name, error: task.error, exitCode: task.exitCode, log })
+      if (task.containerId === null) continue
+      for await (const item of client.logs.read(
+        { connectionId, target: { kind: 'task', id: task.id }, tail: LOG_LINES },
+        call,
+      )) {
+        if (item.kind === 'lines') log.push(...item.lines.map(({ text }) => text))
+        else if ('text' in item) terminal.err(item.text)
+      }
+    }
+  } catch (error) {
+    terminal.err(
+      `The logs could not be read: ${timeout.aborted ? 'The nodes did not respond in time.' : errorMessage(error)}`,
+    )
+  }
+  return found
+}

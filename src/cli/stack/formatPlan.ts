@@ -1,0 +1,65 @@
+// Formats a plan as a diff. The planner has already masked the secret values.
+import type { PlanField, PlanFinding, PlanItem, StackPlan } from '../../shared/model/stack.ts'
+import { capitalize } from '../../shared/text/strings.ts'
+import type { Line } from './terminal.ts'
+
+const marks = {
+  create: ['+', 'green'],
+  update: ['~', 'yellow'],
+  replace: ['-/+', 'red'],
+  remove: ['-', 'red'],
+} as const
+const severityColors = { error: 'red', warning: 'yellow', note: undefined } as const
+
+/** A node creates a volume when a task first mounts it, so a deploy has nothing to do for a volume alone. */
+export const hasChanges = ({ items }: StackPlan): boolean =>
+  items.some(({ kind, verb }) => kind !== 'volume' && verb !== 'leave')
+
+export function formatPlan(plan: StackPlan, address: string): (Line | string)[] {
+  const count = (...verbs: PlanItem['verb'][]) => plan.items.filter(({ verb }) => verbs.includes(verb)).length
+  const title = `Stack ${plan.stack} on ${address}`
+  if (!hasChanges(plan)) return plan.blocked ? [title] : [title, 'No changes.']
+  return [
+    title,
+    '',
+    ...plan.items.flatMap(formatItem),
+    '',
+    `Plan: ${count('create')} to create, ${count('update', 'replace')} to update, ${count('remove')} to remove, ${count('leave')} unchanged.`,
+  ]
+}
+
+function formatItem({ verb, kind, name, note, fields }: PlanItem): Line[] {
+  if (verb === 'leave') return []
+  const [mark, color] = marks[verb]
+  return [{ text: `${mark} ${kind} ${name}${note ? `  # ${note}` : ''}`, color }, ...fields.map(formatField)]
+}
+
+function formatField({ name, now, after, drift }: PlanField): Line {
+  const [mark, color] = marks[now === null ? 'create' : after === null ? 'remove' : 'update']
+  const values = [now, after]
+    .filter((value) => value !== null)
+    .join(' -> ')
+    .replaceAll('\n', '\n        ')
+  return { text: `    ${mark} ${name}: ${values}${drift ? '  # Overwrites a manual change' : ''}`, color }
+}
+
+export function formatFinding({
+  severity,
+  message,
+  hint,
+  place,
+}: Pick<PlanFinding, 'severity' | 'message' | 'hint' | 'place'>): Line {
+  const location = place === null ? '' : ` (${place.file}:${place.line})`
+  return {
+    text: `${capitalize(severity)}: ${message}${location}${hint ? `\n  ${hint}` : ''}`,
+    color: severityColors[severity],
+  }
+}
+
+export const formatWarnings = ({ findings, dataRisks = [] }: StackPlan): Line[] => [
+  ...findings.map(formatFinding),
+  ...dataRisks.map(({ text, detail }): Line => ({
+    text: `Data at risk: ${text}\n  ${detail}`,
+    color: 'red',
+  })),
+]

@@ -1,0 +1,154 @@
+// Parses the options of `plan`, `deploy` and `status`, in the syntax of the Docker CLI.
+import { parseArgs } from 'node:util'
+import type { z } from 'zod'
+import { AppError } from '../../shared/errors.ts'
+import { fingerprint } from '../../shared/model/connection.ts'
+import { resolveImage, stackName } from '../../shared/model/stack.ts'
+import { parseDuration } from '../../shared/text/units.ts'
+import { describeUnknown, type StackVerb } from '../arguments.ts'
+
+interface Flag {
+  readonly name: string
+  readonly short?: string
+  /** The placeholder for the value. A flag without a placeholder is a switch. */
+  readonly value?: string
+  readonly help: string
+}
+
+const commonFlags: readonly Flag[] = [
+  { name: 'host', short: 'H', value: 'ADDRESS', help: 'a manager, such as ssh://root@HOST' },
+  { name: 'host-key', value: 'SHA256:…', help: 'fingerprint of the SSH host key' },
+  { name: 'context', value: 'NAME', help: 'a Docker context' },
+  { name: 'cluster', value: 'NAME', help: 'a cluster saved in Swarmdeck' },
+  { name: 'data', value: 'DIR', help: 'data folder of the saved cluster' },
+  { name: 'key-file', value: 'FILE', help: 'key file of the browser host' },
+  { name: 'timeout', value: 'DURATION', help: 'how long to wait (default 5m)' },
+  { name: 'json', help: 'write one JSON object to standard output' },
+  { name: 'help', short: 'h', help: 'show this help' },
+]
+const fileFlags: readonly Flag[] = [
+  {
+    name: 'compose-file',
+    short: 'c',
+    value: 'FILE',
+    help: 'stack file, or - for standard input; repeatable',
+  },
+  { name: 'env-file', value: 'FILE', help: 'file with variables; repeatable' },
+  { name: 'prune', help: 'remove services that are not in the files' },
+  { name: 'resolve-image', value: 'WHEN', help: 'always (default), changed or never' },
+  { name: 'with-registry-auth', help: 'send registry credentials to the swarm' },
+]
+const flagsByVerb: Record<StackVerb, readonly Flag[]> = {
+  plan: [...fileFlags, { name: 'exit-code', help: 'exit with 2 if there are changes' }, ...commonFlags],
+  deploy: [
+    ...fileFlags,
+    { name: 'yes', short: 'y', help: 'do not ask, even if the plan endangers data' },
+    { name: 'detach', short: 'd', help: 'exit once Docker has accepted the changes' },
+    { name: 'quiet', short: 'q', help: 'print only warnings and errors' },
+    ...commonFlags,
+  ],
+  status: commonFlags,
+}
+const MAX_TIMEOUT_MS = 24 * 60 * 60_000
+const TRUE_PATTERN = /^(1|t|true)$/i
+
+export const formatUsage = (verb: StackVerb): string =>
+  [
+    `Usage: swarmdeck ${verb} [options] ${verb === 'status' ? '[STACK]' : '-c FILE STACK'}`,
+    ...flagsByVerb[verb].map(
+      ({ name, short, value = '', help }) =>
+        `  ${short ? `-${short},` : '   '} --${name} ${value}`.padEnd(30) + help,
+    ),
+  ].join('\n')
+
+/** Works on invalid command lines too, so that a usage error can be reported as JSON. */
+export const wantsJson = (args: readonly string[]): boolean =>
+  args.some((arg) => /^--json(=(1|t|true))?$/i.test(arg))
+
+export type Options = NonNullable<ReturnType<typeof parseOptions>>
+
+/** Returns null if the user asked for help. Errors: `input.invalid`. */
+export function parseOptions(verb: StackVerb, args: readonly string[]) {
+  const invalid = (message: string) =>
+    new AppError('input.invalid', message, { hint: `See swarmdeck ${verb} --help.` })
+  const flags = flagsByVerb[verb]
+  const { tokens, positionals } = parseArgs({
+    // The Docker CLI accepts `-c=FILE` and `-d=false`, but Node's parser does not.
+    args: args.map((arg) => {
+      const flag = flags.find(({ short }) => short !== undefined && arg.startsWith(`-${short}=`))
+      return flag === undefined ? arg : `--${flag.name}${arg.slice(2)}`
+    }),
+    options: Object.fromEntries(
+      flags.map(({ name, short, value }) => [
+        name,
+        { type: value ? 'string' : 'boolean', ...(short !== undefined && { short }) } as const,
+      ]),
+    ),
+    strict: false,
+    tokens: true,
+  })
+  const given = new Map<string, string[]>()
+  const all = (name: string) => given.get(name) ?? []
+  const last = (name: string) => all(name).at(-1)
+  const isOn = (name: string) => TRUE_PATTERN.test(last(name) ?? '')
+  for (const token of tokens) {
+    if (token.kind !== 'option') continue
+    const flag = flags.find(({ name }) => name === token.name)
+    if (flag === undefined)
+      throw invalid(
+        describeUnknown(
+          'option',
+          token.rawName,
+          flags.map(({ name }) => `--${name}`),
+        ),
+      )
+    // An empty value usually comes from an unset shell variable, and must not select another cluster.
+    if (flag.value && (!token.value || /^-./.test(token.value)))
+      throw invalid(`${token.rawName} needs a value.`)
+    const value = token.value ?? 'true'
+    if (!flag.value && !/^([01tf]|true|false)$/i.test(value))
+      throw invalid(`${token.rawName} must be true or false.`)
+    given.set(flag.name, [...all(flag.name), value])
+  }
+  if (isOn('help')) return null
+
+  const parse = <T>(label: string, schema: z.ZodType<T>, value: unknown): T => {
+    const result = schema.safeParse(value)
+    if (!result.success) throw invalid(`${label}: ${result.error.issues[0]?.message}`)
+    return result.data
+  }
+  const files = all('compose-file').flatMap((each) => each.split(','))
+  const timeoutMs = Math.ceil((parseDuration(last('timeout') ?? '5m') ?? 0) / 1e6)
+  if (positionals.length > 1 || (verb !== 'status' && positionals.length === 0))
+    throw invalid('Specify one stack name.')
+  if (verb !== 'status' && files.length === 0) throw invalid('Specify a stack file with -c.')
+  if (files.indexOf('-') !== files.lastIndexOf('-')) throw invalid('Standard input can be read only once.')
+  if (['host', 'context', 'cluster'].flatMap(all).length > 1)
+    throw invalid('Specify only one of -H, --context and --cluster.')
+  if (given.has('cluster') && given.has('host-key'))
+    throw invalid('--host-key cannot be used with --cluster.')
+  if (!given.has('cluster') && (given.has('data') || given.has('key-file')))
+    throw invalid('--data and --key-file require --cluster.')
+  if (timeoutMs <= 0 || timeoutMs > MAX_TIMEOUT_MS)
+    throw invalid('--timeout must be a duration of up to 24h, such as 90s or 5m.')
+  return {
+    /** Empty for the status of the whole swarm. */
+    stack: parse('STACK', stackName.optional(), positionals[0]) ?? '',
+    files,
+    envFiles: all('env-file'),
+    host: last('host'),
+    hostKey: parse('--host-key', fingerprint.optional(), last('host-key')),
+    context: last('context'),
+    cluster: last('cluster'),
+    dataDir: last('data'),
+    keyFile: last('key-file'),
+    resolveImage: parse('--resolve-image', resolveImage, last('resolve-image') ?? 'always'),
+    timeoutMs,
+    prune: isOn('prune'),
+    withRegistryAuth: isOn('with-registry-auth'),
+    exitCode: isOn('exit-code'),
+    yes: isOn('yes'),
+    detach: isOn('detach'),
+    quiet: isOn('quiet'),
+  }
+}

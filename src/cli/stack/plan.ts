@@ -1,0 +1,45 @@
+import { parseImage } from '../../main/core/docker/imageReference.ts'
+import { AppError } from '../../shared/errors.ts'
+import { normalizeRegistry } from '../../shared/model/registry.ts'
+import type { StackPlan, StackSource } from '../../shared/model/stack.ts'
+import { formatPlan, formatWarnings, hasChanges } from './formatPlan.ts'
+import type { Report } from './report.ts'
+import type { Session } from './session.ts'
+
+/** Errors: `stack.blocked` after printing a plan that cannot be deployed. */
+export async function showPlan(session: Session, source: StackSource, report: Report): Promise<StackPlan> {
+  const { client, connectionId, options, terminal } = session
+  const { stack, prune, resolveImage } = options
+  if (options.withRegistryAuth && options.cluster !== undefined)
+    await assertRegistryCredentials(session, source)
+  const plan = await client.stacks.plan(
+    { connectionId, stack, source, prune, resolveImage, versionObjects: true },
+    { signal: session.startDeadline() },
+  )
+  report.changes = hasChanges(plan)
+  report.plan = { items: plan.items, findings: plan.findings, dataRisks: plan.dataRisks ?? [] }
+  const willAsk = terminal.confirm !== null && !options.yes
+  if (!options.quiet || willAsk) terminal.out(...formatPlan(plan, session.address))
+  terminal.err(...formatWarnings(plan))
+  if (plan.blocked)
+    throw new AppError('stack.blocked', `${stack} cannot be deployed, because its plan has errors.`, {
+      hint: 'Nothing was changed.',
+    })
+  return plan
+}
+
+async function assertRegistryCredentials({ client }: Session, source: StackSource): Promise<void> {
+  const logins = await client.registries.list()
+  for (const { image } of (await client.stacks.check({ source })).services) {
+    const server = normalizeRegistry(parseImage(image).registry)
+    const matching = logins.filter((login) => login.server === server)
+    if (matching.length > 0 && matching.every(({ kept }) => kept === 'missing'))
+      throw new AppError(
+        'input.invalid',
+        `The saved credentials for ${server} are not available, because commands cannot read the desktop app’s keychain.`,
+        {
+          hint: `Run docker login ${server}, or set DOCKER_AUTH_CONFIG. For a browser host, pass its --key-file.`,
+        },
+      )
+  }
+}

@@ -1,0 +1,96 @@
+// Reads a stack as `docker stack deploy` does. Paths in the files are relative to the folder of the first file.
+import { readFile } from 'node:fs/promises'
+import { dirname, isAbsolute, resolve } from 'node:path'
+import { decodeText } from '../../main/core/compose/load/decodeText.ts'
+import { cleanPath } from '../../main/core/compose/load/paths.ts'
+import { Problems } from '../../main/core/compose/load/problems.ts'
+import { readEnvFile } from '../../main/core/compose/load/variables.ts'
+import { loadStack } from '../../main/core/compose/loadStack.ts'
+import { relativePosixPath } from '../../main/core/platform/paths.ts'
+import { stackFileOf } from '../../main/features/stacks/index.ts'
+import { AppError } from '../../shared/errors.ts'
+import type { ComposeProblem, StackFile, StackSource } from '../../shared/model/stack.ts'
+import { errorMessage } from '../../shared/util/errorMessage.ts'
+import { formatFinding } from './formatPlan.ts'
+import type { Options } from './options.ts'
+import type { Terminal } from './terminal.ts'
+
+export const readInputFile = (path: string): Promise<Buffer> =>
+  readFile(path).catch((error: unknown) => {
+    throw new AppError('input.invalid', `${path} cannot be read (${errorMessage(error).split(',')[0]}).`, {
+      hint: 'Check the path and its permissions.',
+    })
+  })
+
+/** Errors: `input.invalid`, `compose.invalid`. */
+export async function readSource(options: Options, terminal: Terminal): Promise<StackSource> {
+  const { cwd, homeDir } = terminal
+  const folder = dirname(resolve(cwd, options.files[0] ?? '-'))
+  const files: StackFile[] = []
+  for (const name of options.files) {
+    const path = resolve(cwd, name)
+    files.push(
+      name === '-'
+        ? stackFileOf('(stdin).yml', await terminal.readStdin())
+        : stackFileOf(relativePosixPath(folder, path), await readInputFile(path)),
+    )
+  }
+  const env = await readVariables(options, terminal)
+  const source = {
+    files,
+    compose: files.map(({ path }) => path),
+    env,
+    profiles: [],
+    readsDotEnv: false,
+    origin: { folder, home: homeDir },
+  }
+
+  // The loader reports the referenced files, because their paths can contain variables.
+  let loaded = loadStack(source)
+  for (const { path } of loaded.check.missingFiles) {
+    const clean = cleanPath(path)
+    const key = isAbsolute(clean) && clean.startsWith(`${folder}/`) ? relativePosixPath(folder, clean) : clean
+    if (!files.some((file) => file.path === key))
+      files.push(stackFileOf(key, await readInputFile(resolve(folder, path))))
+  }
+  if (loaded.check.missingFiles.length > 0) loaded = loadStack(source)
+  assertValid(loaded.problems, terminal)
+  // A revision stores its variables, so the rest of the environment is left out.
+  const used = Object.entries(env).filter(([name]) => loaded.file?.read.variables.has(name))
+  return { ...source, env: Object.fromEntries(used) }
+}
+
+/** As in Compose, the environment overrides the files, and a later file overrides an earlier file. */
+async function readVariables({ envFiles }: Options, terminal: Terminal): Promise<Record<string, string>> {
+  const shell = Object.fromEntries(
+    Object.entries(terminal.env).flatMap(([name, value]) =>
+      value === undefined ? [] : [[name, value] as const],
+    ),
+  )
+  const problems = new Problems()
+  const variables = { ...shell }
+  for (const path of envFiles) {
+    const text = decodeText(stackFileOf(path, await readInputFile(resolve(terminal.cwd, path))), problems)
+    if (text === null) continue
+    // A line such as `URL=$HOST` must use this file's HOST, even if an earlier file also sets HOST.
+    const redefined = readEnvFile(text, variables, new Problems())
+    const inherited = Object.fromEntries(Object.entries(variables).filter(([name]) => !redefined.has(name)))
+    Object.assign(
+      variables,
+      Object.fromEntries(readEnvFile(text, { ...inherited, ...shell }, problems)),
+      shell,
+    )
+  }
+  assertValid(problems.all, terminal)
+  terminal.err(...problems.all.map(formatFinding))
+  return variables
+}
+
+function assertValid(problems: readonly ComposeProblem[], { err }: Terminal): void {
+  if (!problems.some(({ severity }) => severity === 'error')) return
+  err(...problems.map(formatFinding))
+  throw new AppError('compose.invalid', 'The files have errors.', {
+    hint: 'Nothing was changed.',
+    details: { problems },
+  })
+}

@@ -1,0 +1,24 @@
+import type { AppErrorData } from '../../shared/errors.ts'
+import type { ClusterHealth } from '../../shared/model/cluster.ts'
+import type { Operation } from '../../shared/model/operation.ts'
+import type { Service } from '../../shared/model/service.ts'
+import type { StackPlan } from '../../shared/model/stack.ts'
+
+export interface FailedTask {
+  readonly service: string
+  readonly task: string
+  readonly error: string | null
+  readonly exitCode: number | null
+  readonly log: readonly string[]
+}
+
+/** The output of `--json`. A command fills it in step by step, so that an error keeps the earlier results. */
+export interface Report {
+  changes?: boolean
+  plan?: Pick<StackPlan, 'items' | 'findings' | 'dataRisks'>
+  deploy?: Pick<Operation, 'detail' | 'steps'> & { readonly state: Operation['state'] | 'timedOut' }
+  failedTasks?: FailedTask[]
+  health?: Pick<ClusterHealth, 'overall' | 'reasons' | 'ongoing'>
+  services?: Pick<Service, 'name' | 'image' | 'health' | 'running' | 'desired'>[]
+  error?: AppErrorData
+}

@@ -1,0 +1,150 @@
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { startDemoEngine, type DemoEngine } from '../../demo/engine.ts'
+import { openDatabase } from '../../main/core/store/database.ts'
+import { contract, type Client } from '../../shared/contract/index.ts'
+import { localClient } from '../../shared/rpc/localClient.ts'
+import { keychain, testApp, type TestApp } from '../../testing/appFixture.ts'
+import { parseCommand } from '../arguments.ts'
+import { findEndpoint } from './findEndpoint.ts'
+import { runCommand } from './runCommand.ts'
+import { createPrinter, type Terminal } from './terminal.ts'
+
+let demo: DemoEngine
+let desktop: TestApp
+let client: Client
+let connectionId: string
+
+beforeAll(async () => {
+  demo = await startDemoEngine({ nodes: 1, services: 0, life: false, speed: 100 })
+  desktop = await testApp({ secrets: keychain })
+  client = localClient(contract, desktop.handlers, desktop.context.caller)
+  connectionId = (
+    await client.connections.add({ name: 'prod', endpoint: { kind: 'local', socket: demo.socketPath } })
+  ).id
+  write('web.yml', 'services: { web: { image: "nginx:${TAG:-1}" } }')
+})
+afterAll(async () => {
+  await desktop.close()
+  await demo.close()
+})
+
+function write(path: string, text: string): void {
+  mkdirSync(dirname(join(desktop.home, path)), { recursive: true })
+  writeFileSync(join(desktop.home, path), text)
+}
+
+async function run(line: string, overrides: Partial<Terminal> = {}) {
+  const command = parseCommand(line.split(' '))
+  if (command.kind !== 'stack') throw new Error(`Not a stack command: ${line}`)
+  const output = { out: '', err: '' }
+  const printer = (stream: 'out' | 'err') => createPrinter({ write: (text) => (output[stream] += text) }, {})
+  const code = await runCommand(command.verb, command.args, {
+    homeDir: desktop.home,
+    cwd: desktop.home,
+    out: printer('out'),
+    err: printer('err'),
+    readStdin: async () => new Uint8Array(),
+    confirm: null,
+    interrupt: new AbortController().signal,
+    ...overrides,
+    env: { ...overrides.env, DOCKER_HOST: `unix://${demo.socketPath}` },
+  })
+  return { code, ...output }
+}
+
+test.each([
+  ['deploy --prun -c web.yml a', 'Did you mean --prune?'],
+  ['deploy --host= -c web.yml a', '--host needs a value'],
+  ['deploy -d=maybe -c web.yml a', 'true or false'],
+  ['--context a status --cluster b', 'only one of'],
+  ['status --context absent', 'does not exist'],
+  ['status --timeout 5', 'must be a duration'],
+  ['status --cluster absent --data data', 'Saved clusters: prod'],
+  ['plan -c absent.yml a', 'cannot be read'],
+])('rejects %s', async (line, message) => {
+  const { code, out, err } = await run(`${line} --json`)
+  expect(err).toContain(message)
+  expect([code, JSON.parse(out)]).toMatchObject([1, { ok: false, error: {} }])
+})
+
+test.each([
+  ['flag', { context: 'flag' }, { DOCKER_HOST: 'unix:///host' }],
+  ['flag', { host: 'unix:///flag' }, { DOCKER_HOST: 'unix:///host' }],
+  ['host', {}, { DOCKER_HOST: 'unix:///host', DOCKER_CONTEXT: 'variable' }],
+  ['variable', {}, { DOCKER_CONTEXT: 'variable' }],
+  ['current', {}, {}],
+])('selects the %s endpoint for %j and %j', async (expected, options, env) => {
+  write('.docker/config.json', '{ "currentContext": "current" }')
+  for (const Name of ['flag', 'variable', 'current'])
+    write(
+      `.docker/contexts/meta/${Name}/meta.json`,
+      JSON.stringify({ Name, Endpoints: { docker: { Host: `unix:///${Name}` } } }),
+    )
+  expect(await findEndpoint(options, { env, homeDir: desktop.home })).toMatchObject({
+    socket: `/${expected}`,
+  })
+})
+
+test('merges files, and prefers the environment to later and earlier env files', async () => {
+  write('more/extra.yml', 'services: { web: { image: "nginx:${A}.${B}.${C}" } }')
+  write('a.env', '\uFEFFA=1\r\nB=1\r\nC=1\r\n')
+  write('b.env', 'B=2\nC=2')
+  const { out } = await run('plan -c=web.yml,more/extra.yml --env-file a.env --env-file b.env a', {
+    env: { C: '3' },
+  })
+  expect(out).toContain('nginx:1.2.3')
+})
+
+test('changes nothing if the user declines', async () => {
+  expect(await run('deploy -c web.yml declined', { confirm: async () => false })).toMatchObject({
+    code: 1,
+    err: expect.stringContaining('canceled'),
+  })
+  await expect(client.stacks.get({ connectionId, stack: 'declined' })).rejects.toMatchObject({
+    code: 'engine.notFound',
+  })
+})
+
+test('records a revision of a saved cluster without touching the work of other processes', async () => {
+  const database = openDatabase(join(desktop.home, 'data'))
+  onTestFinished(() => database.close())
+  database.exec(`UPDATE audit SET outcome = 'running'`)
+  const readRunning = () => database.prepare(`SELECT * FROM audit WHERE outcome = 'running'`).all()
+  const running = readRunning()
+  expect(running).not.toEqual([])
+  expect(
+    await run('deploy -d --cluster prod --data data -c web.yml saved', { env: { UNRELATED: 'x' } }),
+  ).toMatchObject({ code: 0 })
+  expect(readRunning()).toEqual(running)
+  expect(await client.stacks.revisions({ connectionId, stack: 'saved' })).toMatchObject([
+    { who: expect.stringContaining('command line') },
+  ])
+  expect(JSON.stringify(database.prepare('SELECT * FROM stack_revisions').all())).not.toContain('UNRELATED')
+})
+
+test('explains, before connecting, that a password in the keychain is not available', async () => {
+  const auth = { kind: 'password', password: 'secret' } as const
+  await client.connections.add({
+    name: 'locked',
+    endpoint: { kind: 'ssh', host: '127.0.0.1', port: 1, user: 'ops', auth },
+  })
+  expect(await run('status --cluster locked --data data')).toMatchObject({
+    code: 1,
+    err: expect.stringContaining('keychain'),
+  })
+})
+
+test.each([
+  [true, {}, '\u001B[31mtext\u001B[0m\n'],
+  [true, { NO_COLOR: '1' }, 'text\n'],
+  [false, {}, 'text\n'],
+])('colors output for isTTY %s and %j', (isTTY, env, expected) => {
+  let written = ''
+  createPrinter(
+    { isTTY, write: (text) => (written += text) },
+    env,
+  )({ text: '\u001B[1mtext\u0007', color: 'red' })
+  expect(written).toBe(expected)
+})

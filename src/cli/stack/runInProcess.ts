@@ -1,0 +1,45 @@
+// Connects a command to the streams, signals and exit code of this process.
+import { homedir } from 'node:os'
+import { createInterface } from 'node:readline'
+import { buffer } from 'node:stream/consumers'
+import { stopWatchingParent } from '../../main/core/platform/endWithParent.mjs'
+import { abortable } from '../../shared/rpc/flowControl.ts'
+import type { StackVerb } from '../arguments.ts'
+import { runCommand } from './runCommand.ts'
+import { createPrinter } from './terminal.ts'
+
+export async function runInProcess(verb: StackVerb, args: readonly string[]): Promise<void> {
+  const { env, stdin, stdout, stderr } = process
+  const err = createPrinter(stderr, env)
+  const interrupt = new AbortController()
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
+    process.on(signal, () => {
+      stopWatchingParent()
+      if (!interrupt.signal.aborted) return interrupt.abort()
+      err('Exiting now. Changes that Docker has accepted continue on the cluster.')
+      process.exit(1)
+    })
+  // A closed pipe, as with `| head`, must not stop a deploy halfway.
+  for (const stream of [stdout, stderr]) stream.on('error', () => {})
+  // Timers for retries and timeouts do not keep a process alive.
+  setInterval(() => {}, 60_000)
+
+  const confirm = async (question: string): Promise<boolean> => {
+    stderr.write(`${question} [y/N] `)
+    for await (const line of createInterface({ input: stdin, signal: interrupt.signal }))
+      return /^y(es)?$/i.test(line.trim())
+    return false
+  }
+  const code = await runCommand(verb, args, {
+    env,
+    homeDir: homedir(),
+    cwd: process.cwd(),
+    out: createPrinter(stdout, env),
+    err,
+    readStdin: () => abortable(buffer(stdin), interrupt.signal),
+    confirm: stdin.isTTY && stderr.isTTY ? confirm : null,
+    interrupt: interrupt.signal,
+  })
+  await Promise.all([stdout, stderr].map((stream) => new Promise((flushed) => stream.write('', flushed))))
+  process.exit(code)
+}

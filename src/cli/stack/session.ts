@@ -1,0 +1,126 @@
+// Starts the application without background work, for the duration of one command.
+import { existsSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { createApp, type App } from '../../main/app.ts'
+import { defaultDataDir } from '../../main/core/platform/dataDir.ts'
+import { osUser } from '../../main/core/platform/osUser.ts'
+import { sessionSecrets } from '../../main/core/store/keychain.ts'
+import { keyFileSecrets } from '../../main/core/store/keyFile.ts'
+import { version } from '../../main/core/version.ts'
+import { contract, type Client } from '../../shared/contract/index.ts'
+import { AppError } from '../../shared/errors.ts'
+import type { Connection } from '../../shared/model/connection.ts'
+import { localClient } from '../../shared/rpc/localClient.ts'
+import { errorMessage } from '../../shared/util/errorMessage.ts'
+import { findEndpoint } from './findEndpoint.ts'
+import type { Options } from './options.ts'
+import { readInputFile } from './readSource.ts'
+import type { Terminal } from './terminal.ts'
+
+export interface Session {
+  readonly client: Client
+  readonly connectionId: string
+  readonly address: string
+  readonly options: Options
+  readonly terminal: Terminal
+  /** Returns a signal that aborts after `--timeout`, or on Ctrl+C. */
+  readonly startDeadline: () => AbortSignal
+}
+
+export async function withSession<T>(
+  options: Options,
+  terminal: Terminal,
+  work: (session: Session) => Promise<T>,
+): Promise<T> {
+  const { env, homeDir, cwd } = terminal
+  const { platform } = process
+  const endpoint = options.cluster === undefined ? await findEndpoint(options, terminal) : null
+  const tempDir = endpoint && mkdtempSync(join(tmpdir(), 'swarmdeck-command-'))
+  const dataDir = tempDir ?? resolve(cwd, options.dataDir ?? defaultDataDir({ platform, homeDir, env }))
+  if (!existsSync(dataDir)) throw clusterNotFoundError(options, [])
+  const user = osUser(env)
+  let app: App | undefined
+  let timeout: AbortSignal | undefined
+  const startDeadline = () => {
+    timeout = AbortSignal.timeout(options.timeoutMs)
+    return AbortSignal.any([terminal.interrupt, timeout])
+  }
+  try {
+    app = await createApp({
+      host: 'browser',
+      version,
+      dataDir,
+      homeDir,
+      env,
+      platform,
+      user,
+      secrets: await openSecretStore(options, cwd),
+      log: (level, message) => {
+        if (level === 'error') terminal.err(`Warning: ${message}.`)
+      },
+      isOneShot: true,
+      sendsRegistryAuth: options.withRegistryAuth,
+      ...(!options.detach && { siteChecks: {} }),
+    })
+    const client = localClient(contract, app.handlers, { via: 'rest', user: `${user} (command line)` })
+    const { id, address } = endpoint
+      ? await client.connections.add({ name: 'the cluster', endpoint })
+      : findCluster(options, await client.connections.list())
+    return await work({ client, connectionId: id, address, options, terminal, startDeadline })
+  } catch (error) {
+    if (!(error instanceof AppError)) throw error
+    if (error.code === 'cancelled' && timeout?.aborted && !terminal.interrupt.aborted)
+      throw new AppError('timeout', 'The cluster did not respond in time.', {
+        hint: 'Check the connection, or increase --timeout.',
+      })
+    throw withTerminalHint(error, endpoint === null)
+  } finally {
+    terminal.err(...((await app?.close())?.unfinished ?? []))
+    if (tempDir !== null) rmSync(tempDir, { recursive: true, force: true })
+  }
+}
+
+async function openSecretStore({ keyFile }: Options, cwd: string) {
+  if (keyFile === undefined) return sessionSecrets('Commands cannot use the keychain.')
+  const key = await readInputFile(resolve(cwd, keyFile))
+  try {
+    return keyFileSecrets(key.toString().trim())
+  } catch (error) {
+    throw new AppError('input.invalid', `${keyFile} ${errorMessage(error)}.`, { hint: '' })
+  }
+}
+
+function findCluster(options: Options, saved: readonly Connection[]): Connection {
+  const found = saved.find(({ name }) => name === options.cluster)
+  if (found === undefined) throw clusterNotFoundError(options, saved)
+  if (found.secrets === 'missing')
+    throw new AppError('ssh.secretNeeded', `${found.name} needs an SSH password.`)
+  return found
+}
+
+const clusterNotFoundError = ({ cluster }: Options, saved: readonly Connection[]): AppError =>
+  new AppError('connection.notFound', `There is no saved cluster named ${cluster}.`, {
+    hint:
+      saved.length === 0
+        ? 'Select the data folder with --data, or connect with -H.'
+        : `Saved clusters: ${saved.map(({ name }) => name).join(', ')}.`,
+  })
+
+/** The default hints refer to dialogs, which a terminal does not have. */
+function withTerminalHint(error: AppError, isSaved: boolean): AppError {
+  const withHint = (hint: string) => AppError.fromData({ ...error.toData(), hint })
+  if (error.code === 'ssh.hostKeyUnknown')
+    return withHint(
+      `Verify the fingerprint, then ${isSaved ? 'trust it in Swarmdeck' : 'pass it with --host-key'} or add the key to ~/.ssh/known_hosts.`,
+    )
+  if (error.code === 'ssh.secretNeeded' || error.code === 'ssh.passphraseNeeded')
+    return withHint(
+      isSaved
+        ? 'Commands cannot read credentials that the desktop app saved in the keychain. Load a key with ssh-add and switch the connection to the SSH agent, or use -H. For a browser host, pass its --key-file.'
+        : 'Load the key into the SSH agent with ssh-add.',
+    )
+  if (error.code === 'connection.notConnected' && isSaved)
+    return withHint('Connect the cluster in Swarmdeck, or use -H.')
+  return error
+}

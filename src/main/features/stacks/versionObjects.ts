@@ -1,0 +1,99 @@
+// Names each config and secret after the deployed version that has its content, or after the next free version.
+// Only the swarm is consulted, so the result is the same on a computer without a deploy history.
+import { renameFileObject } from '../../../shared/compose/renameFileObject.ts'
+import type { StackSource } from '../../../shared/model/stack.ts'
+import { byVersion, nextVersionName, versionOf } from '../../../shared/swarm/objectVersion.ts'
+import { engineName } from '../../core/compose/convert/convertContext.ts'
+import { usedObjects } from '../../core/compose/convert/fileObjects.ts'
+import { loadInWorker } from '../../core/compose/loadInWorker.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { rawRequest } from '../../core/docker/engineRequest.ts'
+import { toSwarmError } from '../../core/docker/swarmError.ts'
+import { isOutOfSequence } from '../services/index.ts'
+import { readLiveSwarm, type LiveObject, type LiveSwarm } from './liveStack.ts'
+
+export async function versionObjects(
+  engine: Engine,
+  stack: string,
+  original: StackSource,
+  signal: AbortSignal,
+) {
+  const { file } = await loadInWorker(original, signal)
+  const matchingIds = new Set<string>()
+  let source = original
+  let live: LiveSwarm | undefined
+  for (const kind of ['secret', 'config'] as const) {
+    const objects = Object.entries(file?.[`${kind}s`] ?? {})
+    const claimed = new Set(objects.map(([key, object]) => engineName(stack, key, object)))
+    for (const [key, object] of objects) {
+      if (object.data === undefined || object.data.length === 0 || object.driver) continue
+      live ??= await readLiveSwarm(engine, signal)
+      const declared = engineName(stack, key, object)
+      const all = live[`${kind}s`]
+      const used = new Set(
+        live.services.flatMap((each) => (each.stack === stack ? usedObjects(each.spec)[`${kind}s`] : [])),
+      )
+      // A version that is in use comes first, so that equal content restarts no task.
+      const versions = all
+        .filter((each) => each.stack === stack)
+        .filter(({ name }) => name === declared || (!claimed.has(name) && isLaterVersion(name, declared)))
+        .toSorted((a, b) => Number(used.has(b.name)) - Number(used.has(a.name)) || byVersion(a, b))
+      if (versions.length === 0) continue
+      const match = await findByContent(engine, versions, Buffer.from(object.data).toString('base64'), signal)
+      if (match !== null) matchingIds.add(match.id)
+      const name = match?.name ?? nextVersionName(declared, [...all.map((each) => each.name), ...claimed])
+      claimed.add(name)
+      if (name !== declared) source = renameFileObject(withNameSupport(source), { kind, key, name }) ?? source
+    }
+  }
+  return { source, matchingIds }
+}
+
+function isLaterVersion(name: string, declared: string): boolean {
+  const [candidate, first] = [versionOf(name), versionOf(declared)]
+  return candidate.base === first.base && candidate.version > first.version
+}
+
+async function findByContent(
+  engine: Engine,
+  versions: readonly LiveObject[],
+  data: string,
+  signal: AbortSignal,
+) {
+  for (const each of versions)
+    if (each.data === null ? await hasSecretValue(engine, each, data, signal) : each.data === data)
+      return each
+  return null
+}
+
+/**
+ * Swarm never returns a secret's value, but it compares the value of an update before it checks the update's version.
+ * No object has version 0, so Swarm always rejects this update, and the reason tells whether the values are equal.
+ */
+async function hasSecretValue(engine: Engine, secret: LiveObject, data: string, signal: AbortSignal) {
+  const about = `secret ${secret.name}`
+  const path = `/secrets/${encodeURIComponent(secret.id)}/update`
+  try {
+    await rawRequest(
+      engine,
+      { method: 'POST', path, query: { version: 0 }, body: { ...secret.spec, Data: data }, about },
+      signal,
+    )
+    return true
+  } catch (error) {
+    if (isOutOfSequence(error)) return true
+    const failure = toSwarmError(error, about)
+    if (/only updates to labels/i.test(failure.message)) return false
+    throw failure
+  }
+}
+
+/** The `name` key requires file format 3.5, which accepts everything that the earlier 3.x formats accept. */
+const withNameSupport = (source: StackSource): StackSource => ({
+  ...source,
+  files: source.files.map((file) =>
+    source.compose.includes(file.path)
+      ? { ...file, text: file.text.replace(/^version:\s*(["'])3\.[0-4]\1/m, 'version: "3.5"') }
+      : file,
+  ),
+})
