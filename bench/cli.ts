@@ -85,18 +85,16 @@ async function compareDeploys(rounds: number): Promise<string[]> {
     // Each run has its own stack, because a removed network lingers for a moment.
     let run = 0
     const deploy = () => ['deploy', '--detach=false', '-q', '-c', file, `benchcli${++run}`]
-    return await compare(
-      rounds,
-      [
-        () =>
-          execute(process.execPath, [CLI, ...host, ...deploy()], {
-            env: { HOME: home, PATH: process.env['PATH'] },
-            timeout,
-          }),
-        () => docker(...deploy()),
-      ],
-      () => docker('rm', '--detach=false', `benchcli${run}`),
-    )
+    const swarmdeck = () =>
+      execute(process.execPath, [CLI, ...host, ...deploy()], {
+        env: { HOME: home, PATH: process.env['PATH'] },
+        timeout,
+      })
+    const remove = () => docker('rm', '--detach=false', `benchcli${run}`)
+    // The first deploy pulls the image onto the nodes, so it is not timed.
+    await swarmdeck()
+    await remove()
+    return await compare(rounds, [swarmdeck, () => docker(...deploy())], remove)
   } finally {
     close()
     lab.down()
