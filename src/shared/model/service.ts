@@ -155,6 +155,10 @@ export const service = z.object({
   data: serviceData,
   /** Only on services that run a database. */
   database: databaseStorage.optional(),
+  /** Only on Traefik: the TCP entry points in its arguments or variables, with their container ports. */
+  entryPoints: z
+    .array(z.object({ name: z.string(), port: z.number(), hasTls: z.boolean(), isDefault: z.boolean() }))
+    .optional(),
   mountsDockerSocket: z.boolean().optional(),
   /** The names of password variables that the image could read from a secret instead. */
   plainPasswords: z.array(z.string()).optional(),

@@ -1,6 +1,7 @@
 // Finds the URLs of a service in its labels. Anyone who can deploy can set labels, so the URLs are untrusted.
 import { readProxySettings } from '../apps/proxyService.ts'
 import type { Service } from '../model/service.ts'
+import { findRoutePort, type ProxyPorts } from './routePort.ts'
 
 /** Lists additional URLs to check. The value `false` turns off all checks of the service. */
 export const CHECK_LABEL = 'swarmdeck.check'
@@ -16,6 +17,8 @@ export interface SiteTarget {
   readonly query: string
   /** The name of the Traefik router. Null for a URL from the check label. */
   readonly router: string | null
+  /** If true, `url` has the default port, which may be wrong. */
+  readonly isPortUnknown?: boolean
 }
 
 export const isCheckDisabled = ({ labels }: Labeled): boolean =>
@@ -24,16 +27,25 @@ export const isCheckDisabled = ({ labels }: Labeled): boolean =>
 export const mayHaveSites = ({ labels }: Labeled): boolean =>
   Object.keys(labels).some((key) => key === CHECK_LABEL || key.startsWith('traefik.'))
 
-export function findSiteTargets(service: Labeled, proxy?: Labeled): SiteTarget[] {
-  const targets = new Map(findRoutes(service, proxy).map((route) => [route.url, route]))
+export function findSiteTargets(service: Labeled, proxy?: Labeled & ProxyPorts): SiteTarget[] {
+  const routes = findRoutes(service, proxy)
+  const targets = new Map(routes.map((route) => [route.url, route]))
   const label = isCheckDisabled(service) ? '' : (service.labels[CHECK_LABEL] ?? '')
   for (const text of label.split(/,?\s+|,(?=\w+:\/\/)/)) {
     if (text === '' || text === 'true') continue
     const parsed = parseUrl(text)
-    targets.set(parsed.url, { ...parsed, router: targets.get(parsed.url)?.router ?? null })
+    // A load balancer may serve a route on another port than Traefik publishes, so the label overrides the route.
+    const route = routes.find(({ url }) => hostAndPath(url) === hostAndPath(parsed.url))
+    const isOverride =
+      route !== undefined &&
+      (route.url === parsed.url || route.isPortUnknown === true || new URL(route.url).port !== '')
+    if (isOverride && targets.get(route.url) === route) targets.delete(route.url)
+    targets.set(parsed.url, { ...parsed, router: isOverride ? route.router : null })
   }
   return [...targets.values()]
 }
+
+const hostAndPath = (url: string): string => url.replace(/^\w+:\/\/([^/:]+)(?::\d+)?/, '$1')
 
 function parseUrl(text: string): Omit<SiteTarget, 'router'> {
   const url = text.length <= MAX_URL_LENGTH && URL.canParse(text) ? new URL(text) : null
@@ -43,7 +55,7 @@ function parseUrl(text: string): Omit<SiteTarget, 'router'> {
 }
 
 /** Returns a URL for each host and path in the service's Traefik rules. HTTPS wins if both schemes are routed. */
-export function findRoutes({ name, labels }: Labeled, proxy?: Labeled): SiteTarget[] {
+export function findRoutes({ name, labels }: Labeled, proxy?: Labeled & ProxyPorts): SiteTarget[] {
   const managed = proxy === undefined ? null : readProxySettings(proxy.labels)
   const enable = labels['traefik.enable']?.toLowerCase()
   if (enable === 'false' || (managed !== null && enable !== 'true')) return []
@@ -51,21 +63,31 @@ export function findRoutes({ name, labels }: Labeled, proxy?: Labeled): SiteTarg
   const options = new Map(Object.entries(labels).map(([key, value]) => [key.toLowerCase(), value]))
   const keys = [...options.keys()]
   const routes = new Map<string, SiteTarget>()
+  const addRoute = (address: string, router: string, { hasTls, port }: ReturnType<typeof findRoutePort>) => {
+    const existing = routes.get(address)
+    const isBetter = port !== null && (hasTls || existing?.isPortUnknown === true)
+    if (existing !== undefined && !isBetter) return
+    const withPort = port === null ? address : address.replace(/^[^/]+/, (host) => `${host}:${port}`)
+    routes.set(address, {
+      ...parseUrl(`${hasTls ? 'https' : 'http'}://${withPort}`),
+      router,
+      ...(port === null && { isPortUnknown: true }),
+    })
+  }
   for (const [key, rule] of options) {
     const [, prefix, router] = /^(traefik\.http\.routers\.([^.]+))\.rule$/.exec(key) ?? []
     if (router === undefined || rule.length > MAX_RULE_LENGTH) continue
     const entryPoints = options.get(`${prefix}.entrypoints`)
-    const hasTls =
+    const routerHasTls =
       keys.some((each) => each.startsWith(`${prefix}.tls`) && options.get(each) !== 'false') ||
-      (entryPoints === undefined ? managed !== null : /(?<!in)secure|https/i.test(entryPoints))
+      (entryPoints === undefined && managed !== null)
     for (const address of splitAlternatives(rule).flatMap(findAddresses))
-      if (hasTls || !routes.has(address))
-        routes.set(address, { ...parseUrl(`${hasTls ? 'https' : 'http'}://${address}`), router })
+      addRoute(address, router, findRoutePort(entryPoints, routerHasTls, proxy))
   }
   if (managed?.domain && !keys.some((key) => /^traefik\.(?:tcp\.|udp\.|.*\.rule$)/.test(key))) {
     // The default rule gives a service without a rule a subdomain.
     const router = name.replaceAll(/[^a-z\d]+/gi, '-')
-    routes.set(router, { ...parseUrl(`https://${router}.${managed.domain}`), router })
+    addRoute(`${router}.${managed.domain}`, router, findRoutePort(undefined, true, proxy))
   }
   return [...routes.values()].filter(({ url }) => url !== '')
 }

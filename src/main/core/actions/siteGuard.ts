@@ -4,7 +4,13 @@ import type { StepStatus } from './acceptedAction.ts'
 export interface SiteVerdict {
   readonly state: 'converged' | 'failed' | 'rolledBack' | 'stopped'
   readonly detail: string
+  /** True if a site that worked before the deploy gave no clear response after it. */
+  readonly isUnverified?: boolean
 }
+
+/** The text to append to the result of a deploy that converged. */
+export const unverifiedSuffix = (verdict: SiteVerdict | null): string =>
+  verdict?.isUnverified === true ? `. ${verdict.detail}` : ''
 
 /** Call after the deploy has converged. Yields progress messages. */
 export type SiteGuard = (signal: AbortSignal) => AsyncGenerator<string, SiteVerdict>
@@ -45,7 +51,7 @@ export async function* withSiteGuard<Status extends Pick<StepStatus, 'state' | '
     const toUpdate = (detail: string): Status => ({ ...status, state: 'running', detail, log: [detail] })
     const verdict = yield* runSiteGuard(guard, toUpdate, signal)
     yield verdict.state === 'converged'
-      ? { ...status, log: [verdict.detail, ...status.log] }
+      ? { ...status, detail: status.detail + unverifiedSuffix(verdict), log: [verdict.detail, ...status.log] }
       : { ...status, ...verdict, log: [verdict.detail] }
   }
 }

@@ -16,7 +16,7 @@ import {
   parseTraefikFile,
   parseTraefikEnv,
   type TraefikOptions,
-} from './traefikOptions.ts'
+} from '../../../shared/apps/traefikOptions.ts'
 
 const textList = z
   .array(z.string())

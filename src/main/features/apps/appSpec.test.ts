@@ -11,7 +11,7 @@ import {
   type Settings,
 } from './appSpec.ts'
 import { parseProxyConfig } from '../../core/proxy/proxy.ts'
-import { parseTraefikArgs } from '../../core/proxy/traefikOptions.ts'
+import { parseTraefikArgs } from '../../../shared/apps/traefikOptions.ts'
 
 const record: AppRecord = {
   source: { url: 'https://git.example/shop', ref: '', path: '' },

@@ -9,7 +9,7 @@ import {
 import { AppError } from '../../../shared/errors.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { formatList } from '../../core/actions/consequence.ts'
-import { runSiteGuard, type SiteVerdict } from '../../core/actions/siteGuard.ts'
+import { runSiteGuard, unverifiedSuffix, type SiteVerdict } from '../../core/actions/siteGuard.ts'
 import { runSteps, type Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
@@ -151,7 +151,10 @@ export async function deployApp(
           })
         yield { detail, log: [detail] }
       }
-      return { state: 'done', detail: `${app} is running commit ${commit}${findingSuffix(finding)}` }
+      return {
+        state: 'done',
+        detail: `${app} is running commit ${commit}${unverifiedSuffix(siteVerdict)}${findingSuffix(finding)}`,
+      }
     },
   }
   const pruneStep: Step = {
@@ -211,7 +214,7 @@ export async function deployApp(
               done: () =>
                 isCanary
                   ? `Commit ${commit} is running as a canary of ${app}${findingSuffix(finding)}`
-                  : `${app} is running commit ${commit}${findingSuffix(finding)}`,
+                  : `${app} is running commit ${commit}${unverifiedSuffix(siteVerdict)}${findingSuffix(finding)}`,
               describeState: () => describeState(stopSignal.aborted),
             },
             stepTools,

@@ -6,7 +6,7 @@ import type { Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { parseProxyConfig, type Proxy } from '../../core/proxy/proxy.ts'
 import { setUpProxy } from './setUpProxy.ts'
-import { parseTraefikArgs } from '../../core/proxy/traefikOptions.ts'
+import { parseTraefikArgs } from '../../../shared/apps/traefikOptions.ts'
 
 export const getPlannedProxy = (settings: ProxySettings): Proxy | null => {
   const proxy = parseProxyConfig(parseTraefikArgs(proxyArgs(settings)), proxyImage)

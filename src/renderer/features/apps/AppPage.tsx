@@ -75,7 +75,7 @@ export function AppPage() {
       <div className={`${classes.columns} ${classes.overview}`}>
         <div className={classes.column}>
           <TrafficPanel app={app} />
-          <VersionsPanel app={app} state={state} isRouted={isRouted} />
+          <VersionsPanel app={app} service={service} state={state} isRouted={isRouted} />
           <BuildPanel name={name} app={app} isHealthy={state.status === 'ok'} />
           <DatabasesPanel app={app.name} />
           <PreviewsPanel app={app} service={service} />

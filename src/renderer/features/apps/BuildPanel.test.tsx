@@ -19,7 +19,8 @@ const labels = toAppRecordLabel({
   versions: [version],
   unbuilt: ['VITE_API'],
 })
-const [app] = appsOf([service({ id: 'shop', name: 'shop', image: 'shop:1', labels })], [])
+const shop = service({ id: 'shop', name: 'shop', image: 'shop:1', labels })
+const [app] = appsOf([shop], [])
 const build = (part: Partial<AppBuild>): AppBuild => ({
   id: 1,
   app: 'shop',
@@ -40,7 +41,7 @@ it('offers to use the detected port and to rebuild a version whose image was rem
   const user = userEvent.setup()
   const page = renderCluster(
     <>
-      <VersionsPanel app={app} state={{ status: 'ok', word: 'Running' }} isRouted={false} />
+      <VersionsPanel app={app} service={shop} state={{ status: 'ok', word: 'Running' }} isRouted={false} />
       <BuildPanel name="shop" app={app} />
     </>,
     {

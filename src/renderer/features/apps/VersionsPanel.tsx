@@ -2,6 +2,7 @@
 import { ActionIcon, Button, Menu } from '@mantine/core'
 import { IconDots } from '@tabler/icons-react'
 import type { App, AppVersion } from '../../../shared/model/app.ts'
+import type { Service } from '../../../shared/model/service.ts'
 import { isInSwarmRegistry } from '../../../shared/apps/swarmRegistry.ts'
 import { errorData } from '../../api/followStream.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
@@ -13,6 +14,7 @@ import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
+import { useSites } from '../sites/useSites.ts'
 import classes from './Apps.module.css'
 import { currentVersion } from './appDisplay.ts'
 import { useAppBuilds, useDeployCommit } from './useApps.ts'
@@ -22,19 +24,24 @@ const MAX_PRUNED_ROWS = 3
 
 interface VersionsPanelProps {
   readonly app: App
+  readonly service: Service
   /** The status of the app's service. */
   readonly state: LabeledStatus
   /** Whether Traefik routes to the app. Canary deployments require Traefik. */
   readonly isRouted: boolean
 }
 
-export function VersionsPanel({ app, state, isRouted }: VersionsPanelProps) {
+export function VersionsPanel({ app, service, state, isRouted }: VersionsPanelProps) {
   const current = currentVersion(app)
   const conflictReason = app.next === null ? null : 'Two versions are already running'
   const disabledReason = useBlocked() ?? conflictReason
   const act = useActionDialog()
+  const isSiteDown = useSites([service]).some((site) => site.state === 'down')
+  const liveState: LabeledStatus = isSiteDown
+    ? { status: 'bad', word: 'Site down' }
+    : { status: 'ok', word: 'Live' }
   const stateOf = (version: AppVersion): LabeledStatus => {
-    if (version === current) return state.status === 'ok' ? { status: 'ok', word: 'Live' } : state
+    if (version === current) return state.status === 'ok' ? liveState : state
     if (version.image !== app.next?.version.image) return { status: 'idle', word: 'Earlier' }
     return { status: 'busy', word: `New, ${app.next.percent}%` }
   }

@@ -1,5 +1,6 @@
 // Parses a service from GET /services?status=true. Its `reason` is derived later, from its tasks.
 import { z } from 'zod'
+import { isTraefik } from '../../../../shared/apps/proxyService.ts'
 import { databaseKindOf, databaseStorage } from '../../../../shared/databases/databaseStorage.ts'
 import type { DatabaseStorage } from '../../../../shared/model/databaseStorage.ts'
 import type { PublishedPort, Service, ServiceMode } from '../../../../shared/model/service.ts'
@@ -16,6 +17,7 @@ import {
   version,
   numberOrZero,
 } from '../../docker/fieldSchemas.ts'
+import { readEntryPoints } from './entryPointsRecord.ts'
 import { getServiceData, mountsRecord } from './mountsRecord.ts'
 import { requirementsRecord } from './requirementsRecord.ts'
 import { readExposureFacts } from '../../../../shared/services/serviceExposure.ts'
@@ -160,6 +162,9 @@ export function normalizeService(raw: unknown): Service {
     data: getServiceData(template?.ContainerSpec?.Mounts ?? []),
     ...databaseIn(record, raw),
     ...readExposureFacts(recordOf(getPath(raw, 'Spec'))),
+    ...(isTraefik(template?.ContainerSpec?.Image ?? '') && {
+      entryPoints: readEntryPoints(getPath(raw, 'Spec', 'TaskTemplate', 'ContainerSpec')),
+    }),
     withoutData: [],
     healthCheckMs: healthCheckMs(template?.ContainerSpec?.Healthcheck),
     spreadOver: (template?.Placement?.Preferences ?? []).flatMap(

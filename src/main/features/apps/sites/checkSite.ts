@@ -4,6 +4,7 @@ import { readAppAddress, routerLabelPrefix } from '../../../../shared/apps/appAd
 import { AppError } from '../../../../shared/errors.ts'
 import type { App, SiteCheck } from '../../../../shared/model/app.ts'
 import { isTooOldFor, readProxySettings } from '../../../../shared/apps/proxyService.ts'
+import { findSiteTargets } from '../../../../shared/network/siteTargets.ts'
 import { memoize } from '../../../../shared/util/memoize.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { Host } from '../../../core/hosts/host.ts'
@@ -86,6 +87,10 @@ export function findAppSite(app: App, domain: string | undefined, { services }: 
   if (domain !== undefined) url.hostname = domain
   const isRouted = service.labels['traefik.enable'] === 'true'
   const proxy = isRouted ? findProxyOf(service, services) : undefined
+  const route = findSiteTargets(service, proxy).find(
+    (each) => each.router === app.name && new URL(each.url).hostname === url.hostname,
+  )
+  if (route !== undefined) url.port = new URL(route.url).port
   return { url: url.href, query: '', router: isRouted ? app.name : null, service, proxy, appPort: app.port }
 }
 

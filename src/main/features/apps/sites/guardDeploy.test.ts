@@ -1,12 +1,17 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { sampleService, sampleState } from '../../../../testing/state/samples.ts'
-import { runToEnd } from '../../../core/actions/steps.ts'
+import type { StepStatus } from '../../../core/actions/acceptedAction.ts'
+import { withSiteGuard } from '../../../core/actions/siteGuard.ts'
 import { guardDeploy, type RollBack } from './guardDeploy.ts'
 import { listSites } from './listSites.ts'
 
 const { signal } = new AbortController()
 const services = [sampleService({ labels: { 'swarmdeck.check': 'http://a.test' } })]
 const sites = () => listSites(sampleState({ services }).services)
+
+async function* converge(): AsyncGenerator<Pick<StepStatus, 'state' | 'detail' | 'log'>> {
+  yield { state: 'converged', detail: 'Updated', log: [] }
+}
 
 /** @param codes the responses, starting with the one before the deploy. The last response repeats. */
 async function deploy(codes: (number | null)[], rollBack?: RollBack) {
@@ -17,9 +22,14 @@ async function deploy(codes: (number | null)[], rollBack?: RollBack) {
     { sites, readStatus, prepareRollback: rollBack ? async () => rollBack : null },
     signal,
   )
-  const verdict = guard && runToEnd(guard(signal))
+  const readResult = async () => {
+    for await (const status of withSiteGuard(converge(), guard, signal))
+      if (status.state !== 'running') return status
+    return undefined
+  }
+  const result = guard && readResult()
   await vi.runAllTimersAsync()
-  return verdict
+  return result
 }
 
 test('fails a manual deploy, even if an old task responds first', async () => {
@@ -30,8 +40,12 @@ test('does not blame a deploy for an earlier failure, a slow start or a lost con
   expect(await deploy([500])).toBeUndefined()
   expect(await deploy([200, ...Array.from({ length: 40 }, () => 502), 200])).toMatchObject({
     state: 'converged',
+    detail: 'Updated',
   })
-  expect(await deploy([200, null])).toEqual({ state: 'converged', detail: 'Could not verify http://a.test' })
+  expect(await deploy([200, null])).toMatchObject({
+    state: 'converged',
+    detail: 'Updated. Could not verify http://a.test',
+  })
 })
 
 test('reports a rollback that did not help or did not complete', async () => {

@@ -20,6 +20,8 @@ export interface DeployGuardDeps {
   readonly sites: () => readonly ListedSite[]
   /** Returns null if the site did not respond. */
   readonly readStatus: (site: ListedSite, signal: AbortSignal) => Promise<number | null>
+  /** Called if the deploy broke the site and was not rolled back. */
+  readonly onLeftBroken?: (site: ListedSite) => void
   /** Called before the deploy. Null for a manual deploy. */
   readonly prepareRollback: (() => Promise<RollBack>) | null
 }
@@ -51,10 +53,13 @@ export async function guardDeploy(
       const unverified = results.filter(({ code }) => code === null)
       const detail =
         unverified.length > 0 ? `Could not verify ${urlsOf(unverified)}` : 'The site check passed'
-      return { state: 'converged', detail }
+      return { state: 'converged', detail, ...(unverified.length > 0 && { isUnverified: true }) }
     }
     const problem = `${broken.url} worked before the deploy, but responded with ${broken.code} after it`
-    if (rollBack === undefined) return { state: 'failed', detail: `${problem}. Check the logs, or roll back` }
+    if (rollBack === undefined) {
+      deps.onLeftBroken?.(broken)
+      return { state: 'failed', detail: `${problem}. Check the logs, or roll back` }
+    }
     yield `${problem}. Rolling back`
     try {
       const names = formatList(await rollBack(stop))
@@ -63,6 +68,7 @@ export async function guardDeploy(
         : 'but the site has not recovered'
       return { state: 'rolledBack', detail: `${problem}. Rolled back ${names}, ${outcome}` }
     } catch (error) {
+      deps.onLeftBroken?.(broken)
       const reason = errorMessage(error).replace(/\.$/, '')
       return { state: 'failed', detail: `${problem}. The automatic rollback did not complete: ${reason}` }
     }

@@ -16,9 +16,8 @@ import { createCheckTools } from './checkTools.ts'
 import { guardDeploy, type DeployGuardDeps } from './guardDeploy.ts'
 import { listSites, type ListedSite } from './listSites.ts'
 import { prepareRollback } from './prepareRollback.ts'
-import { CHECK_INTERVAL_MS, SiteMonitor } from './siteMonitor.ts'
+import { CHECK_INTERVAL_MS, POLLS_PER_INTERVAL, SiteMonitor } from './siteMonitor.ts'
 
-const POLLS_PER_INTERVAL = 12
 const PROBE_TIMEOUT_MS = 20_000
 const CHECKS_OFF = 'Site checks are off'
 
@@ -46,6 +45,11 @@ export function createSites(core: Core, getTools: GetTools) {
       monitors.get(id) ??
       new SiteMonitor({
         intervalMs,
+        workingAddresses: storedDocument(
+          store.database,
+          `working sites of ${id}`,
+          z.record(z.string(), z.string()),
+        ),
         check: (site, history, signal) =>
           checkSite(site, stateOf(id), createCheckTools(core, id), signal, history),
         isReachable: async (signal) => {
@@ -94,6 +98,7 @@ export function createSites(core: Core, getTools: GetTools) {
         // Traefik responds with its own 404 while a service has no route, which is not a response from the site.
         return result?.kind === 'answer' && !result.isPlain404 ? result.code : null
       },
+      onLeftBroken: (site) => monitors.get(id)?.expectFailure(site),
       prepareRollback:
         deploy.isAutomatic === true || caller.ruleId !== undefined
           ? () =>
@@ -153,7 +158,10 @@ export function createSites(core: Core, getTools: GetTools) {
         run: () => {
           const ids = clusters.all().map(({ id }) => id)
           for (const id of monitors.keys()) if (!ids.includes(id)) monitors.delete(id)
-          for (const id of ids) if (isLive(clusters.snapshot(id))) refresh(id)
+          const connected = ids.filter((id) => isLive(clusters.snapshot(id)))
+          for (const id of connected) refresh(id)
+          // Saving comes last, so that a full disk does not stop the checks.
+          for (const id of connected) monitorOf(id).save()
         },
       }),
   }

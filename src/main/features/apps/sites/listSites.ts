@@ -44,10 +44,15 @@ const targetsOf = memoize((service: Service, proxy: Service | undefined) =>
 
 export const listSites = memoize((services: ClusterState['services']): ListedSite[] => {
   let count = 0
-  const findReasonToSkip = (service: Service, { url }: SiteTarget, index: number): string | null => {
+  const findReasonToSkip = (
+    service: Service,
+    { url, isPortUnknown }: SiteTarget,
+    index: number,
+  ): string | null => {
     if (url === '') return `The label ${CHECK_LABEL} must list http:// or https:// URLs`
     if (isCheckDisabled(service)) return 'Checks are off for this service'
     if (service.mode.kind === 'replicated' && service.mode.replicas === 0) return 'The service is stopped'
+    if (isPortUnknown === true) return `The port is unknown. Add the URL to the label ${CHECK_LABEL}`
     if (index >= MAX_SITES_PER_SERVICE) return `Over the limit of ${MAX_SITES_PER_SERVICE} checks per service`
     count += 1
     return count > MAX_SITES_PER_CLUSTER

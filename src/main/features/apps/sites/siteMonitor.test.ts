@@ -1,10 +1,10 @@
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { sampleNode, sampleService, sampleState } from '../../../../testing/state/samples.ts'
 import { isSiteRecoveryUnknown, siteFindings } from '../../../core/state/health/siteFindings.ts'
 import { checkSite } from './checkSite.ts'
 import { listSites } from './listSites.ts'
 import type { ProbeResult } from './probeSite.ts'
-import { SiteMonitor } from './siteMonitor.ts'
+import { CHECK_INTERVAL_MS, POLLS_PER_INTERVAL, SiteMonitor } from './siteMonitor.ts'
 
 const { signal } = new AbortController()
 /** Not a node's address, as with a load balancer. */
@@ -18,24 +18,36 @@ function withCertificate(ageDays: number, daysLeft: number): ProbeResult {
   return { ...ok, certificate: { ...names, validFrom: inDays(-ageDays), validTo: inDays(daysLeft) } }
 }
 
-function startMonitor() {
+function startMonitor(saved: Record<string, string> = {}, count = 1) {
   const state = sampleState({
     nodes: [sampleNode({})],
     services: [
-      sampleService({ id: 'web', labels: { 'traefik.http.routers.web.rule': 'Host(`a.test`)' } }),
-      sampleService({ id: 'edge', image: 'traefik:v3.7' }),
+      ...Array.from({ length: count }, (_, index) =>
+        sampleService({
+          id: `web${index || ''}`,
+          labels: { 'traefik.http.routers.web.rule': 'Host(`a.test`)' },
+        }),
+      ),
+      sampleService({
+        id: 'edge',
+        image: 'traefik:v3.7',
+        ports: [{ target: 80, published: 80, protocol: 'tcp', mode: 'host' }],
+      }),
     ],
   })
   const sites = listSites(state.services)
   let response: ProbeResult = ok
   let now = 0
-  const network = { isOnline: true, requests: 0 }
-  const probe = async () => {
+  const network = { isOnline: true, requests: 0, stallMs: 0 }
+  const probe = async (): Promise<ProbeResult> => {
     network.requests += 1
-    return response
+    if (network.stallMs === 0) return response
+    await new Promise((resolve) => setTimeout(resolve, network.stallMs))
+    return { kind: 'stalled', address }
   }
   const monitor = new SiteMonitor({
-    intervalMs: 60_000,
+    intervalMs: CHECK_INTERVAL_MS,
+    workingAddresses: { read: () => ({ ...saved }), write: (next) => void Object.assign(saved, next) },
     isReachable: async () => network.isOnline,
     check: (site, history) =>
       checkSite(site, state, { probe, engine: unavailable, host: unavailable }, signal, history),
@@ -44,9 +56,10 @@ function startMonitor() {
   const respond = async (result: ProbeResult, seconds = 120) => {
     response = result
     for (const end = now + seconds * 1000; now < end; now += 5000) await monitor.poll(sites, signal, now)
+    monitor.save()
     return siteFindings(read()).map(({ kind, cause, link }) => `${kind} ${cause} ${link?.id}`)
   }
-  return { network, read, respond }
+  return { network, read, respond, monitor, sites }
 }
 
 test('checks once a minute, and reports a failure after 30 more seconds', async () => {
@@ -102,4 +115,41 @@ test('skips excluded and stopped services, and limits the number of checks', () 
   const checked = listSites(sampleState({ services }).services).filter(({ skipped }) => skipped === null)
   expect(checked).toHaveLength(200)
   expect([...new Set(checked.map(({ service }) => service.id))].join('')).toBe('0123456789')
+})
+
+test("does not take Traefik's 404 for a recovery after a restart", async () => {
+  const notFound = { ...ok, code: 404, isPlain404: true }
+  const saved = {}
+  const first = startMonitor(saved)
+  expect(await first.respond(notFound)).toEqual([])
+  await first.respond(ok)
+  const { respond, read } = startMonitor(saved)
+  await respond(notFound, 5)
+  expect(isSiteRecoveryUnknown(read(), 'web')).toBe(true)
+  expect(await respond(notFound)).toEqual(['siteDown route web'])
+  expect(await respond(ok)).toEqual([])
+})
+
+test('reports a failure that a deploy has confirmed on the next poll', async () => {
+  const { respond, monitor, sites } = startMonitor()
+  await respond(ok, 5)
+  for (const site of sites) monitor.expectFailure(site)
+  expect(await respond({ ...ok, code: 500 }, 5)).toEqual(['siteDown service web'])
+})
+
+// Behind a bastion, a request times out twice: through SSH, and then directly.
+test.each([
+  [1, 8000],
+  [200, 8000],
+  [200, 16_000],
+])('reports %i sites that time out after %i ms within three minutes', async (count, stallMs) => {
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
+  const { monitor, sites, network, read } = startMonitor({}, count)
+  await monitor.poll(sites, signal)
+  network.stallMs = stallMs
+  setInterval(() => void monitor.poll(sites, signal), CHECK_INTERVAL_MS / POLLS_PER_INTERVAL)
+  // Publishing the result, evaluating the rules and grouping the alerts take the remaining 20 seconds.
+  await vi.advanceTimersByTimeAsync(160_000)
+  expect(siteFindings(read())).toHaveLength(count)
 })

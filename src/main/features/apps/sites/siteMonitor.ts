@@ -1,13 +1,18 @@
 // Checks the websites of one cluster periodically, and confirms each failure before reporting it.
+import { isDeepStrictEqual } from 'node:util'
 import type { MonitoredSite } from '../../../../shared/model/site.ts'
+import { pause } from '../../../../shared/util/pause.ts'
 import { Semaphore } from '../../../core/jobs/semaphore.ts'
 import type { SiteHistory, SiteResult } from './checkSite.ts'
 import type { ListedSite } from './listSites.ts'
 import { isWorking } from './probeSite.ts'
 
 export const CHECK_INTERVAL_MS = 60_000
+export const POLLS_PER_INTERVAL = 12
 const CHECK_TIMEOUT_MS = 30_000
 const CONCURRENT_CHECKS = 8
+/** A slow check gives up its slot, because many timeouts in a row would delay an alert by minutes. */
+const MAX_SLOT_TIME_MS = 1000
 /** These checks are spread over half an interval, so that a restarting task raises no alert. */
 const FAILURES_TO_CONFIRM = 3
 
@@ -16,6 +21,11 @@ export interface SiteMonitorDeps {
   /** Whether Swarmdeck can reach the cluster right now. If it cannot, a failed check says nothing about a site. */
   readonly isReachable: (signal: AbortSignal) => Promise<boolean>
   readonly intervalMs: number
+  /** The last working address by site key. Without it, Traefik's 404 would count as a recovery after a restart. */
+  readonly workingAddresses: {
+    readonly read: () => Record<string, string> | null
+    readonly write: (addresses: Record<string, string>) => void
+  }
 }
 
 type Outcome = Omit<MonitoredSite, 'url' | 'serviceId' | 'service' | 'stack' | 'proxyId'>
@@ -43,9 +53,29 @@ export class SiteMonitor {
   readonly #deps: SiteMonitorDeps
   readonly #slots = new Semaphore(CONCURRENT_CHECKS)
   #records = new Map<string, SiteRecord>()
+  #savedAddresses: Record<string, string>
 
   constructor(deps: SiteMonitorDeps) {
     this.#deps = deps
+    this.#savedAddresses = deps.workingAddresses.read() ?? {}
+  }
+
+  /** Stores the working addresses if they have changed. Call after `poll`. */
+  save(): void {
+    const addresses: Record<string, string> = {}
+    for (const [key, { workingAddress }] of this.#records)
+      if (workingAddress !== null) addresses[key] = workingAddress
+    if (isDeepStrictEqual(addresses, this.#savedAddresses)) return
+    this.#deps.workingAddresses.write(addresses)
+    this.#savedAddresses = addresses
+  }
+
+  /** Checks the site on the next poll, and reports a failure immediately because a deploy has already confirmed it. */
+  expectFailure({ key }: ListedSite): void {
+    const record = this.#records.get(key)
+    if (record === undefined) return
+    record.failures = FAILURES_TO_CONFIRM - 1
+    if (record.dueAt !== Infinity) record.dueAt = 0
   }
 
   describe({ key, url, service, proxy, skipped }: ListedSite): MonitoredSite {
@@ -67,22 +97,23 @@ export class SiteMonitor {
       if (site.skipped !== null) return
       const record = previous.get(site.key) ?? {
         outcome: PENDING,
-        workingAddress: null,
+        workingAddress: this.#savedAddresses[site.key] ?? null,
         failures: 0,
         dueAt: 0,
       }
       this.#records.set(site.key, record)
       if (record.dueAt > now) return
       record.dueAt = Infinity
-      let release: (() => void) | undefined
+      const finished = new AbortController()
       try {
-        release = await this.#slots.acquire(signal)
+        const release = await this.#slots.acquire(signal)
+        void pause(MAX_SLOT_TIME_MS, finished.signal).then(release)
         if (this.#records.get(site.key) === record)
           await this.#check(site, record, AbortSignal.any([signal, AbortSignal.timeout(CHECK_TIMEOUT_MS)]))
       } catch {
         markUnknown(record, 'Not checked', 'The connection to the cluster failed during the check.')
       } finally {
-        release?.()
+        finished.abort()
         record.dueAt = now + this.#deps.intervalMs / (record.failures > 0 ? 4 : 1)
       }
     })

@@ -1,0 +1,46 @@
+import { screen, within } from '@testing-library/react'
+import { Navigate, Route, Routes } from 'react-router'
+import { expect, it } from 'vitest'
+import { toAppRecordLabel } from '../../../shared/apps/appRecord.ts'
+import { service } from '../../../testing/renderer/apiFixtures.ts'
+import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import { AppPage } from './AppPage.tsx'
+
+it('does not show a version as live while its site is down', async () => {
+  const record = toAppRecordLabel({
+    source: { url: 'https://git.lab/shop.git', ref: 'main', path: '' },
+    type: 'nodejs',
+    port: 3000,
+    versions: [{ image: 'shop:a', commit: 'a'.repeat(12), at: '2026-01-01T10:00:00.000Z' }],
+  })
+  const labels = { ...record, 'swarmdeck.check': 'http://a.test' }
+  renderCluster(
+    <Routes>
+      <Route path="/apps/:app" element={<AppPage />} />
+      <Route path="*" element={<Navigate to="/apps/shop" />} />
+    </Routes>,
+    {
+      snapshot: { services: [service({ id: 'shop', name: 'shop', image: 'shop:a', labels })] },
+      answers: {
+        'sites.list': () => [
+          {
+            url: 'http://a.test',
+            serviceId: 'shop',
+            service: 'shop',
+            stack: null,
+            proxyId: null,
+            state: 'down',
+            text: 'Responds with 500',
+            hint: '',
+            record: null,
+            certificate: null,
+            checkedAt: null,
+          },
+        ],
+      },
+    },
+  )
+  const versions = within(screen.getByRole('list', { name: 'Versions' }))
+  await versions.findByText('Site down')
+  expect(versions.queryByText('Live')).toBeNull()
+})
