@@ -117,8 +117,9 @@ async function waitUntilServed({ net }: BenchLab, port: number, page: string): P
 }
 
 /**
- * The lab has no routing mesh, so each task publishes a host port and all tasks are replaced at once. The
- * lab's web server does not stop until it is killed, so the default grace period would add 10 s per update.
+ * The lab has no routing mesh, so each task publishes a host port and all tasks are replaced at once.
+ * The grace period is 0 because the lab's web server ignores the stop signal. The default grace period would
+ * add 10 s to each update.
  */
 const updateFlags = ['--update-order', 'stop-first', '--update-parallelism', '0', '--stop-grace-period', '0s']
 const toPublishSpec = (port: number): string => `mode=host,published=${port},target=80`

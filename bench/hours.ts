@@ -22,9 +22,15 @@ const SPEED_FACTOR = 120
 const SIMULATED_HOUR_MS = 3_600_000 / SPEED_FACTOR
 const NODE_COUNT = 10
 const SERVICE_COUNT = 100
-/** Long enough for every size-limited history to fill up, so that filling it does not look like a leak. */
+/**
+ * The warm-up lets every size-limited history fill up. Otherwise, their growth would look like a memory
+ * leak.
+ */
 const WARM_UP_HOURS = 4
-/** Swarm keeps five tasks per slot. Updating only a few services fills that history during the warm-up. */
+/**
+ * Swarm keeps a history of five tasks per slot. Only a few services are updated, so that their task
+ * histories are full by the end of the warm-up.
+ */
 const UPDATED_SERVICE_COUNT = 8
 
 /** @param rounds hours after the warm-up (default 8) */
@@ -54,7 +60,8 @@ export async function bench({ rounds = 8 }: { rounds?: number }): Promise<void> 
     const { id } = await client.connections.openDemo({ nodes: NODE_COUNT, services: SERVICE_COUNT })
     await simulateViewer(client, id, signal)
     const changes = generateChanges(new Dockerode({ socketPath: socket }), signal)
-    // Prevents an unhandled rejection before the await below, which would exit without stopping the demo engine.
+    // This promise is awaited later. Without a handler, an early rejection would end the process and leave the
+    // demo engine running.
     changes.catch(() => {})
     const samples: ResourceUsage[] = []
     await pause(WARM_UP_HOURS * SIMULATED_HOUR_MS)

@@ -1,5 +1,5 @@
-// Measures the CPU and memory that idle connected clusters use: first twenty small ones, then a large one as
-// well. The demo engines run in separate processes.
+// Measures Swarmdeck's CPU and memory usage while it is connected to idle clusters. It starts with twenty
+// small clusters and then adds a large one. The demo engines run in separate processes.
 import { fork, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, writeFileSync } from 'node:fs'

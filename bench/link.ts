@@ -1,5 +1,6 @@
-// Times listing services over SSH on a three-node swarm with Swarmdeck, dockerode's built-in SSH and the
-// Docker CLI, with and without 50 ms of added latency. The methods alternate, so load affects them equally.
+// Measures how long it takes to list the services of a three-node swarm over SSH. Compares Swarmdeck,
+// dockerode's built-in SSH and the Docker CLI, with and without 50 ms of added latency.
+// The three clients take turns, so that background load affects them equally.
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -17,7 +18,7 @@ const ADDED_LATENCY_MS = 50
 const SERVICE_COUNT = 6
 /** A pause before each sample, so that the previous method's connections and processes can close. */
 const SETTLE_MS = 100
-/** Consecutive requests show the latency without the cold start of a single request. */
+/** Several requests are sent in a row to measure the latency without cold-start overhead. */
 const BACK_TO_BACK_REQUESTS = 5
 const script = join(import.meta.dirname, '..', 'e2e', 'lab', 'lab.sh')
 
@@ -130,7 +131,10 @@ async function measure(
   }
 }
 
-/** The lab's kernel may lack netem, so a proxy in front of each sshd adds half the delay in each direction. */
+/**
+ * Starts a proxy in front of each sshd that adds half the delay in each direction. Linux's netem is not
+ * used, because the lab's kernel may not support it.
+ */
 async function startDelayProxy(
   targets: readonly Target[],
 ): Promise<{ targets: Target[]; echoPort: number; stop: () => void }> {

@@ -1,5 +1,6 @@
-// Measures logs on real Docker. History: Swarmdeck and the Docker CLI on the node each read 200,000 lines.
-// Live: frame times of an open page that receives 10,000 lines per second.
+// Measures log performance on real Docker. First, Swarmdeck and the Docker CLI on the node each read 200,000
+// existing lines. Then the benchmark records the frame times of a page that receives 10,000 lines per
+// second.
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -36,7 +36,7 @@ export async function bench({ rounds = 12 }: { rounds?: number }): Promise<void>
   const traffic = { bytes: 0 }
   const host = withTrafficCounter(openHost(deps)(sshTo(2), { hops: [] }), traffic)
   try {
-    // Container startup is not measured, so plain containers are started one at a time instead of a service.
+    // Start standalone containers one at a time instead of creating a service. Startup time is not measured.
     const runCommand = `docker run --detach --label ${label} registry.lab:5000/web:1.0 sleep 100000`
     exec(node, 'sh', '-c', `for i in $(seq ${CONTAINER_COUNT}); do ${runCommand}; done`)
     const containers = await listContainers(host, signal)
@@ -130,7 +130,7 @@ const parseCpuTimes = (output: string): Map<string, number> =>
     }),
   )
 
-/** Counts only the threads that exist in both samples, which excludes the docker command itself. */
+/** Sums the CPU time of the threads that exist in both samples. This excludes the `docker` command itself. */
 const cpuMsBetween = (before: ReadonlyMap<string, number>, after: ReadonlyMap<string, number>): number =>
   [...after].reduce((sum, [thread, nanos]) => sum + (nanos - (before.get(thread) ?? nanos)), 0) / 1e6
 

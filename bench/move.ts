@@ -1,4 +1,5 @@
-// Compares the downtime of `service.move` with stop, `tar | ssh tar`, start, for 1 GB of which 1% changes.
+// Compares the downtime of `service.move` with a manual move, which stops the service, copies its data with
+// `tar | ssh tar` and starts it again. The volume holds 1 GB, and 1% of the data changes.
 // BENCH_MOVE_MB sets another size for a trial run, which does not replace the recorded results.
 import '../src/main/core/platform/v8MemoryFlags.ts'
 import { execFile } from 'node:child_process'
@@ -23,13 +24,16 @@ const BLOCK_BYTES = 100_000
 const megabytes = Number(process.env['BENCH_MOVE_MB'] ?? RECORDED_MEGABYTES)
 const blocks = (megabytes * 1e6) / BLOCK_BYTES
 
-/** The limit applies to all data that node2 and node3 send, so it affects both methods equally. */
+/** The bandwidth limit applies to all data that node2 and node3 send, so it affects both methods equally. */
 const links = [
   { name: 'Unlimited', queue: 'noqueue' },
   { name: '1 Gbit/s', queue: 'tbf rate 1gbit burst 1mb latency 50ms' },
 ]
 
-/** `store` saves its input in the volume. `block` holds the arguments that make dd write the block `$n`. */
+/**
+ * The file layouts to test. `store` is a shell command that writes stdin to the volume. `block` holds the
+ * `dd` arguments that overwrite block number `$n`.
+ */
 const layouts = [
   {
     name: `${blocks.toLocaleString('en-US')} files`,
@@ -41,8 +45,9 @@ const layouts = [
 type Layout = (typeof layouts)[number]
 
 /**
- * The service changes its data while it shuts down, so no early copy can include the changes. It also records when
- * it exits and starts. The lab's hosts share a kernel, so their uptimes are comparable.
+ * The service changes its data during shutdown, so a copy made while it was running misses those changes.
+ * It also records the host's uptime when it exits and starts. Uptimes are comparable between the lab's
+ * hosts, because they share a kernel.
  */
 const serviceScript = ({ block }: Layout): string => `cd /data
   stop() {

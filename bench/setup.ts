@@ -1,5 +1,6 @@
-// Times the setup from "Run" to a verified five-node swarm with three managers, against a shell script that
-// uses the Docker CLI over SSH. The methods alternate on the same hosts, which are reset each time.
+// Measures how long it takes to set up and verify a five-node swarm with three managers. The baseline is a
+// shell script that uses the Docker CLI over SSH. Swarmdeck and the script take turns on the same hosts,
+// which are reset for each run.
 import { execFile } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { cpus, loadavg, release, tmpdir, totalmem } from 'node:os'
@@ -84,7 +85,7 @@ async function timeSwarmdeck(lab: FreshLab): Promise<number> {
             ]),
           ),
           verifyImage: image,
-          // The shell script that this benchmark compares with does not restrict the swarm ports.
+          // Leave the swarm ports unrestricted, as the baseline script does.
           repairs: Object.fromEntries(names.map((node) => [`${node}/firewall.restrict`, false])),
         },
       },

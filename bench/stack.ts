@@ -16,7 +16,7 @@ const execute = promisify(execFile)
 const stack = 'benchst'
 const SERVICE_COUNT = Number(process.env['BENCH_SERVICES'] ?? 20)
 
-/** A typical stack on two networks. It has no replicas, so that the nodes' work is not timed. */
+/** A typical stack with two networks. Its services have 0 replicas, so container startup is not measured. */
 const compose = (version: string): string => `version: "3.8"
 services:
 ${Array.from(

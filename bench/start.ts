@@ -1,4 +1,5 @@
-// How long the desktop app takes from launch to the demo's overview, compared with an empty Electron window. Linux only.
+// Measures the time from launching the desktop app until it shows the demo's overview page. The baseline is
+// an empty Electron window. Runs only on Linux.
 import type { ChildProcessWithoutNullStreams } from 'node:child_process'
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'

@@ -21,7 +21,7 @@ export interface CondaPackage {
   readonly prepare?: (folder: string) => void
 }
 
-/** Resolves to the cached folder, and installs it first if necessary. The package's dependencies are not installed. */
+/** Installs the package without its dependencies, unless it is already cached. Resolves to its folder. */
 export async function obtainCondaPackage({ name, version, folder, prepare }: CondaPackage): Promise<string> {
   const cached = join(cacheDir, `${name}-${version}`)
   if (existsSync(cached)) return cached
@@ -41,7 +41,8 @@ export async function obtainCondaPackage({ name, version, folder, prepare }: Con
     )
     const url = searchResult.parse(JSON.parse(found)).result.pkgs[0]?.url
     if (url === undefined) throw new Error(`conda-forge has no ${name} ${version} for this platform`)
-    // Installing by URL skips the dependencies. Copying leaves micromamba's own cache unaffected by `prepare`.
+    // Installing by URL skips the dependencies. `--always-copy` keeps `prepare` from modifying micromamba's
+    // cache.
     await micromamba('create', '--yes', '--quiet', '--always-copy', '--prefix', join(scratch, 'env'), url)
     const kept = join(scratch, 'env', folder)
     prepare?.(kept)

@@ -1,4 +1,5 @@
-// Starts and stops a lab (e2e/lab/lab.sh) that has unused names and addresses and is owned by this process.
+// Starts and stops a test lab with e2e/lab/lab.sh. The lab gets unused names and addresses, and belongs to
+// this process.
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { root } from './nodeVersion.mjs'
@@ -24,7 +25,10 @@ export interface LabOptions {
   readonly suite?: string
   /** The prefix for network names, up to five letters. */
   readonly name: string
-  /** The first value to try for the third octet. Concurrent runs use the next free value. */
+  /**
+   * The preferred third octet of the lab's IP addresses. If another run uses it, the next free value is
+   * chosen.
+   */
   readonly range: number
 }
 
@@ -36,7 +40,7 @@ export async function whyNoLab(): Promise<string | null> {
 }
 
 /**
- * Starts the hosts and creates the swarm. Rejects with the output of lab.sh.
+ * Starts the hosts and creates the swarm. On failure, rejects with the output of lab.sh.
  * The lab is removed automatically when this process exits.
  */
 export async function startLab({ hosts = 3, suite = '', name, range }: LabOptions): Promise<RunningLab> {
@@ -69,7 +73,10 @@ export async function startLab({ hosts = 3, suite = '', name, range }: LabOption
   throw new Error(`The lab did not start:\n${output.trimEnd()}`)
 }
 
-/** Builds the base system if it is missing, which takes under a minute. Rejects with the output of lab.sh. */
+/**
+ * Builds the base system if it is missing, which takes under a minute. On failure, rejects with the output
+ * of lab.sh.
+ */
 export async function makeBase(suite: string): Promise<void> {
   const { code, output } = await run(script, ['base', suite], { timeout: 30 * 60_000 })
   if (code !== 0) throw new Error(output.trim())

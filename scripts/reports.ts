@@ -154,7 +154,10 @@ const playwrightReport = z
 export const parseReport = (report: unknown): Report =>
   z.union([vitestReport, playwrightReport]).parse(report)
 
-/** Reads a runner's report. A nonzero exit code counts as a failure, even if the report is unreadable or lists none. */
+/**
+ * Reads a test runner's report. A nonzero exit code always counts as a failure, even if the report is
+ * unreadable or lists no failed tests.
+ */
 export function readReport(path: string, code: number): Report {
   let report = emptyReport
   try {
@@ -174,7 +177,10 @@ export const addCounts = (a: Counts, b: Counts): Counts => ({
   skipped: a.skipped + b.skipped,
 })
 
-/** The last line of a run, which scripts parse: `N passed, N failed`, plus `, N skipped` if any were skipped. */
+/**
+ * Formats the last line of a test run as `N passed, N failed`. Appends `, N skipped` if tests were skipped.
+ * Other scripts parse this line.
+ */
 export const formatSummary = ({ passed, failed, skipped }: Counts): string =>
   `${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`
 

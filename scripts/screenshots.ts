@@ -1,6 +1,8 @@
 // `npm run screenshots [-- FOLDER] [--only demo|machines|trouble|sizes] [--demo NAME]`: takes screenshots of the app.
-// With FOLDER, it takes all of them, in light and dark, and some in a narrow window. Otherwise it updates the manual's
-// screenshots in docs/screenshots. The setup and failure screenshots need a lab, and are skipped if none can run.
+// With FOLDER, it takes every screenshot in the light and dark themes. Some are also taken in a narrow
+// window.
+// Without FOLDER, it updates the manual's screenshots in docs/screenshots.
+// The setup and failure screenshots need a lab. They are skipped if no lab can start.
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'

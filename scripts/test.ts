@@ -1,5 +1,6 @@
-// `npm test`, which every change must pass: types, lint, format, unit and shell tests, an Electron spec for each page on the
-// demo engine, and the core tests on a real swarm. A failure does not stop the run. `npm run test:all` runs the rest.
+// `npm test`: the checks that every change must pass. It checks types, lint and formatting, and runs the
+// unit and shell tests. It also runs an Electron spec for each page on the demo engine, and the core tests
+// on a real swarm. A failure does not stop the run. `npm run test:all` runs the remaining tests.
 //   npm test -- --only unit,shell       only these parts: types lint format unit shell lab e2e
 //   npm test -- --grep "drain"          only tests whose name contains this (in unit, shell, lab and e2e)
 //   npm test -- --no-lab                skips the tests on a real swarm (otherwise a missing lab fails CI)
@@ -28,10 +29,11 @@ const files = filesTagged('core').filter((file) => !isSpec(file))
 const core = useLab
   ? part('lab', () => onLab((env) => vitest('lab', ['lab'], { env, files, tag: 'core', grep })))
   : Promise.resolve()
-// Start the unit tests first, because they take longest. Other parts run while they wait for child processes.
+// Start the unit tests first, because they take longest. They often wait for child processes, so other
+// checks can run in the meantime.
 const unit = prepared.then(() => part('unit', () => vitest('unit', ['node', 'renderer'], { grep })))
 await Promise.all([
-  // Use one checker. Checkers repeat each other's work, so the default of four takes twice the CPU time.
+  // Use one type checker. Parallel checkers duplicate work, so the default of four takes twice the CPU time.
   part('types', () => check('typescript/bin/tsc', '--noEmit', '--checkers', '1')),
   part('lint', () => check('oxlint/bin/oxlint', '--type-aware', '--deny-warnings')),
   part('format', () => check('prettier/bin/prettier.cjs', '--check', '--log-level', 'warn', '.')),
@@ -51,7 +53,10 @@ async function testBuild(): Promise<void> {
   if (only.has('e2e')) await runSpecs(await run.specHosts())
 }
 
-/** Demo specs start immediately. Lab specs run in parallel with them, once the other lab tests have finished. */
+/**
+ * Specs that use the demo engine start immediately. Specs that use the lab wait for the other lab tests to
+ * finish. Both groups can run in parallel.
+ */
 async function runSpecs(hosts: SpecHosts): Promise<void> {
   // Without virtual displays, run one spec at a time, because parallel windows would share focus and the clipboard.
   const workers = needsVirtualDisplay() ? Math.min(availableParallelism(), 4) : 1

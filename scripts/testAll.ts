@@ -1,4 +1,5 @@
-// `npm run test:all`: all lab tests, slow tests and specs, the newer Docker Engines, the packaged app and the virtual machine.
+// `npm run test:all`: runs all lab tests, slow tests and specs. It also tests the newer Docker Engines and
+// the packaged app, and runs the tests that need a virtual machine.
 //   npm run test:all -- storage nodes          only these parts; --list prints their names
 //   npm run test:all -- backups/restore.lab.ts only files whose path contains this (it needs a dot or a slash)
 //   npm run test:all -- nodes --grep "drain"   only tests whose name matches

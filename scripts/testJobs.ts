@@ -38,7 +38,7 @@ export function fileJob(run: TestRun, file: string, { engine, ...filter }: FileO
   }
   return {
     name,
-    // Estimate one second per source line, or three for tests that start labs or databases.
+    // Estimate one second per line of the test file. Use three seconds per line if it starts labs or databases.
     estimatedSeconds: source.split('\n').length * (lab === 'own' || bases.length > 0 ? 3 : 1),
     run: async () => {
       if (isSpec(file)) await run.build()

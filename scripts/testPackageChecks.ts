@@ -1,4 +1,5 @@
-// The checks of `npm run test:package`. They cover what packaging can break; the specs cover the app's behavior.
+// The checks of `npm run test:package`. They cover only problems that packaging can cause. The specs cover
+// the app's behavior.
 import assert from 'node:assert/strict'
 import { chmodSync, existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -119,7 +120,10 @@ async function checkStackWorker({ client }: RunningApp): Promise<void> {
   assert.deepEqual(services.map(({ name }) => name).sort(), names.sort())
 }
 
-/** The built-in demo cannot use saved destinations, so this connects to another demo engine as an ordinary cluster. */
+/**
+ * Connects to a second demo engine as an ordinary cluster, because the built-in demo cannot use saved backup
+ * destinations.
+ */
 async function checkEncryptionWorker(app: RunningApp): Promise<void> {
   const engine = await startDemoEngine({ nodes: 1, services: 12, life: false })
   try {

@@ -1,9 +1,13 @@
-// Finds the files of `npm run test:all`, the parts that they belong to, and what they need in order to run.
+// Finds the test files for `npm run test:all`. Determines the part of the suite and the requirements of each
+// file.
 import { readFileSync, readdirSync } from 'node:fs'
 import { join, relative, sep } from 'node:path'
 import { root } from './nodeVersion.mjs'
 
-/** Assigns lab tests to a part of the test suite if its name differs from their folder. The first match wins. */
+/**
+ * Maps path prefixes of lab tests to parts of the test suite. The first match wins. Without a match, the
+ * folder name is the part name.
+ */
 const partsByPrefix: ReadonlyArray<readonly [prefix: string, part: string]> = [
   ['setup/failures', 'failures'],
   ['setup/serverLoss', 'failures'],
@@ -47,7 +51,10 @@ export const isSelected = (file: string, selectors: readonly string[]): boolean 
   selectors.length === 0 ||
   selectors.some((selector) => (/[./]/.test(selector) ? file.includes(selector) : partOf(file) === selector))
 
-/** Searches the source text for the tag, because loading every test file would take longer than the tagged tests. */
+/**
+ * Searches the source text for the tag. Loading every test file to read its tags would take longer than
+ * running the tagged tests.
+ */
 export const filesTagged = (tag: string): string[] =>
   testFiles().filter((file) => hasTag(readSource(file), tag))
 

@@ -1,4 +1,5 @@
-// One test run. It prepares packages, the build, Electron and base systems once, when the first test needs them.
+// Holds the shared resources of a test run: packages, the build, Electron and base systems. Each is prepared
+// once, when a test first needs it.
 import { mkdirSync, rmSync } from 'node:fs'
 import { constants } from 'node:os'
 import { join } from 'node:path'
@@ -10,7 +11,10 @@ import { stopAll } from './processes.ts'
 import { TestResults } from './testResults.ts'
 import { failure, type Outcome, prepareSpecHosts } from './testRunners.ts'
 
-/** The variables that tell tests where their lab is, or `SWARMDECK_NO_LAB` with the reason why it is missing. */
+/**
+ * Environment variables that tell tests where their lab is. If there is no lab, `SWARMDECK_NO_LAB` holds the
+ * reason.
+ */
 export type LabEnvironment = Readonly<Record<string, string>>
 
 export class TestRun {

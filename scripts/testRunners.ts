@@ -22,7 +22,10 @@ export interface Outcome {
 export const failure = (output: string): Outcome => ({ counts: { ...zeroCounts, failed: 1 }, output })
 export const skipped: Outcome = { counts: { ...zeroCounts, skipped: 1 }, output: '' }
 
-/** Fails if no tests were selected, unless `--grep` is set: its pattern may match tests in another part of the run. */
+/**
+ * Fails if no tests were selected. This check is skipped with `--grep`, because the pattern may match tests
+ * in another part of the suite.
+ */
 export function requireTests(outcome: Outcome, { grep }: RunnerOptions): Outcome {
   const isEmpty = Object.values(outcome.counts).every((count) => count === 0)
   return isEmpty && grep === undefined

@@ -1,4 +1,5 @@
-// An environment for running `docker -H ssh://` against a lab, with an ssh wrapper that supplies the lab's key.
+// Sets up the environment for running `docker -H ssh://` against a lab. A wrapper script passes the lab's
+// private key to ssh.
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'

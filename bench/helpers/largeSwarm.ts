@@ -29,7 +29,10 @@ export interface LargeSwarmOptions {
   readonly execArgv?: readonly string[]
 }
 
-/** Lowers the priority of all threads and of the session (autogroup). The process must have its own session. */
+/**
+ * Lowers the CPU priority of all threads of a process, and of its Linux scheduling group (autogroup). The
+ * process must run in its own session.
+ */
 function lowerPriority(pid: number): void {
   const threads = existsSync(`/proc/${pid}/task`) ? readdirSync(`/proc/${pid}/task`).map(Number) : [pid]
   for (const thread of threads) setPriority(thread, 19)
@@ -66,7 +69,8 @@ export async function startLargeSwarm(options: LargeSwarmOptions): Promise<Large
   }
   try {
     await once(createInterface(engine.stdout!), 'line')
-    // The demo engine responds only after simulating the time that passed during its startup, so wait for a ping.
+    // Wait until the demo engine responds to a ping. It first has to simulate the time that passed while it was
+    // starting.
     await once(get({ socketPath: socket, path: '/_ping' }), 'response')
     // A real manager would not compete with the browser for CPU.
     if (pages !== undefined && engine.pid !== undefined) lowerPriority(engine.pid)

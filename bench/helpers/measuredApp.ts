@@ -1,6 +1,7 @@
 // Runs the browser host in a separate process from the demo engine, so that only the application is measured.
-// Fork it with comma-separated engine sockets (one per connection, in order) and, optionally, the folder of
-// the built renderer. It sends its address to the parent, then replies to each message with its resource usage.
+// Start this file with `fork`. The first argument is a comma-separated list of engine sockets, one per
+// connection. The optional second argument is the folder of the built renderer.
+// The process sends its address to the parent. It then replies to each message with its resource usage.
 import '../../src/main/core/platform/v8MemoryFlags.ts'
 import { loadAssets } from '../../src/main/server/assets.ts'
 import { startTestHost } from '../../src/testing/server/webHostFixture.ts'

@@ -12,7 +12,7 @@ export interface PageTimesOptions {
   readonly profileDir: string | null
 }
 
-/** An attribute of all matching elements, or their text if no attribute is given. */
+/** The page content to watch. This is an attribute of the matching elements, or their text by default. */
 interface WatchedContent {
   readonly selector: string
   readonly attribute?: string
@@ -120,7 +120,10 @@ export interface StepTimes extends Stats {
 const FAST_SCROLL_PX_PER_SECOND = 4_000
 const SLOW_SCROLL_PX_PER_SECOND = 1_000
 
-/** Returns the times of each step by name, plus frame times for scrolling the service list and plain text. */
+/**
+ * Returns the durations of each step by name. Also returns the frame times for scrolling the service list
+ * and for scrolling a plain text page.
+ */
 export async function timePages(
   page: Page,
   options: PageTimesOptions,
@@ -168,7 +171,7 @@ export async function timePages(
   return times
 }
 
-/** The scrolling baseline for this computer and browser: static text without scripts. */
+/** Opens a page of static text without scripts. It serves as the baseline for scrolling performance. */
 async function openPlainTextPage(appPage: Page): Promise<Page> {
   const page = await appPage.context().browser()!.newPage({ viewport: appPage.viewportSize() })
   const lines = Array.from({ length: 1_000 }, (_, index) => `Running shop_web_${index} 3/3 `.repeat(5))

@@ -63,7 +63,10 @@ export async function appMethod(targets: readonly Target[], key: string): Promis
   }
 }
 
-/** dockerode with `protocol: 'ssh'`: a new SSH connection for every request, no host key check. */
+/**
+ * Uses dockerode with `protocol: 'ssh'`, which opens a new SSH connection for every request and does not
+ * verify host keys.
+ */
 export function dockerodeMethod(targets: readonly Target[], key: string): Method {
   const privateKey = readFileSync(key)
   const clients = targets.map(

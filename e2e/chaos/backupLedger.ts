@@ -1,4 +1,5 @@
-// Tracks the backups that Swarmdeck lists as good, including their owner, file integrity and restored contents.
+// Tracks the backups that Swarmdeck reports as usable. Records who created each backup, whether its file is
+// intact, and which data it restores.
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -16,7 +17,10 @@ export interface Backup {
   readonly name: string
   readonly node: string
   readonly createdAt: string
-  /** `manual` or the name of a rule. Null if the backup appeared during a step that did not request one. */
+  /**
+   * The name of the rule that created the backup, or `manual`. Null if no backup was requested in the step in
+   * which it appeared.
+   */
   readonly owner: string | null
   /** The writes found in a test restore of the backup. Null if the restore failed. */
   readonly writes: ReadonlySet<string> | null

@@ -60,7 +60,8 @@ function fillDestination(random: Random): Failure {
       const filler = join(lab.destination, 'filler')
       const { bavail, bsize } = statfsSync(lab.destination)
       const bytes = Math.max(1, bavail * bsize - freeKiB * 1024)
-      // dd fails if a running backup takes some of the space first. The disk is full either way, so ignore the error.
+      // Ignore errors from dd. It fails if a running backup uses some of the free space first, but the disk still
+      // ends up full.
       const script = `dd if=/dev/zero of="$1" bs=1M iflag=count_bytes count=${bytes} 2>/dev/null; test -e "$1"`
       execFileSync('sh', ['-c', script, 'sh', filler])
       return { end: async () => rmSync(filler) }

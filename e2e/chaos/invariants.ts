@@ -29,7 +29,10 @@ export interface History {
   readonly during: readonly Write[]
   /** The writes that the running service sees now. */
   readonly after: ReadonlySet<string>
-  /** The writes in all of the workload's volumes on all nodes. Null unless Swarm moved the service. */
+  /**
+   * The writes found in any volume of the workload, on any node. They are collected only if Swarm moved the
+   * service. Otherwise this is null.
+   */
   readonly anywhere: ReadonlySet<string> | null
 }
 
@@ -42,8 +45,8 @@ const summarize = (ids: readonly string[]): string =>
 const locate = ({ node, volume }: Task): string => `${volume} on ${node}`
 
 /**
- * Swarm may start an unpinned service elsewhere, on an empty or stale volume, when its node dies.
- * The writes then only have to survive in the volumes that acknowledged them.
+ * When a node dies, Swarm may restart an unpinned service on another node with an empty or stale volume.
+ * That does not count as data loss, as long as each write still exists in the volume that received it.
  */
 export function movedBySwarm(
   { workload, taskBefore, taskAfter, during }: Omit<History, 'anywhere'>,
@@ -74,12 +77,15 @@ export function checkWrites(
   if (anywhere !== null) return missingFrom(anywhere, restored).length === 0 ? [] : loss
   const mismatch = compareWithBackup(history, restored)
   if (mismatch === null) return []
-  // A restore that did not succeed may leave the old data or the backup, but nothing in between.
+  // After an unsuccessful restore, the volume must hold either the old data or the backup's data, never a mix.
   if (outcome.status !== 'succeeded') return loss
   return [{ invariant: 'success-is-true', detail: `after the restore, ${workload} ${mismatch}; ${where}` }]
 }
 
-/** Returns null if the service has exactly the backup's writes plus the writes acknowledged after the restore. */
+/**
+ * The service must have exactly the writes in the backup plus the writes acknowledged after the restore.
+ * Returns null if it does.
+ */
 function compareWithBackup(
   { taskAfter, before, during, after }: History,
   restored: ReadonlySet<string>,
@@ -95,8 +101,8 @@ function compareWithBackup(
 }
 
 /**
- * Checks that each new backup contains all earlier writes, and that a successful action backed up every
- * workload.
+ * Checks that each new backup contains all earlier writes. If the action succeeded, also checks that every
+ * workload was backed up.
  */
 export function checkNewBackups(
   { workload, taskBefore, before, anywhere }: History,
@@ -119,7 +125,10 @@ export function checkNewBackups(
   })
 }
 
-/** Checks that a backup was pruned only after its owner (a rule, or `manual`) created enough newer backups. */
+/**
+ * Checks that no backup was pruned too early. Enough newer backups must exist from the same owner, which is
+ * either a rule or `manual`.
+ */
 export function checkPruning(
   before: readonly Backup[],
   after: readonly Backup[],

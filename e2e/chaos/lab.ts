@@ -132,7 +132,7 @@ export class Lab {
     }
   }
 
-  /** The writes in all volumes of a workload that stores files, on all nodes, in use or not. */
+  /** Reads the writes from every volume of a file-based workload. Includes all nodes and unused volumes. */
   async readAllVolumes(workload: WorkloadName): Promise<Set<string>> {
     const folders = `/var/lib/docker/volumes/${serviceName(workload)}*/_data`
     const script = `for folder in ${folders}; do [ ! -d "$folder" ] || (cd "$folder"; ${READ_FILES}); done`

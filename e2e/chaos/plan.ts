@@ -1,4 +1,4 @@
-// The endless sequence of steps for a seed. It depends on nothing but the seed, so a run can be replayed.
+// Generates an endless sequence of test steps. It depends only on the seed, so a run can be replayed.
 import { backup } from './actions/backup.ts'
 import { deploy } from './actions/deploy.ts'
 import { drain } from './actions/drain.ts'

@@ -1,4 +1,5 @@
-// Seeded random choices. Each stream is named, so drawing more from one stream does not change any other.
+// A seeded random number generator with independent, named streams. Drawing values from one stream does not
+// affect the others.
 import { createHash } from 'node:crypto'
 
 export class Random {

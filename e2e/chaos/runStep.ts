@@ -1,4 +1,4 @@
-// Runs one step while the writers write, then observes the nodes and checks the invariants.
+// Runs one test step while clients keep writing data. Then reads the nodes' state and checks the invariants.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { BackupLedger } from './backupLedger.ts'
 import {

@@ -12,7 +12,10 @@ import {
   workloads,
 } from './workloads.ts'
 
-/** A filler service on the node of the `floating` workload. It makes Swarm prefer another node for that workload. */
+/**
+ * A filler service that runs on the same node as the `floating` workload. Its tasks make Swarm prefer
+ * another node when it reschedules the workload.
+ */
 const CROWD = 'crowd'
 
 export interface Snapshot {
@@ -46,9 +49,13 @@ export function observe(lab: Lab, workload: WorkloadName): Promise<Snapshot> {
   })
 }
 
-/** Gives every step the same conditions: each workload has bulk data, and `floating` is unpinned on a crowded node. */
+/**
+ * Resets the workloads, so that every step starts from the same conditions. Each workload gets bulk data.
+ * The `floating` workload runs on a crowded node and is not pinned to it.
+ */
 export async function prepareWorkloads(lab: Lab, snapshots: Snapshots): Promise<Snapshots> {
-  // A move or a restore to a new volume pins the service to a node. Removing that constraint does not restart the task.
+  // Moving a service or restoring it to a new volume adds a node constraint. Removing the constraint does not
+  // restart the task.
   const floating = serviceName('floating')
   const removals = (await readConstraints(lab, floating)).map((each) => `--constraint-rm=${each}`)
   if (removals.length > 0) await updateService(lab, floating, ...removals)

@@ -17,9 +17,15 @@ export interface Context {
 
 export interface Action {
   readonly description: string
-  /** True to inject no failure during this action, for example because it runs commands on the nodes. */
+  /**
+   * If true, no failure is injected during this action. Actions that run commands on the nodes need this, for
+   * example.
+   */
   readonly withoutFailure?: boolean
-  /** If the step gets a failure, this one replaces the random failure, which would rarely affect the action. */
+  /**
+   * The failure to inject instead of a random one. Set it if random failures would rarely affect the action.
+   * It is used only in steps that include a failure.
+   */
   readonly failure?: Omit<ScheduledFailure, 'durationMs'>
   /** An action that has to run first, as a separate step. */
   prerequisite?(context: Context): Action | null
@@ -39,7 +45,7 @@ export interface ActionResult {
    * between Swarmdeck's reports and the actual state.
    */
   finish?(): Promise<string[]>
-  /** Runs once the failure is over. Returns the changes that a rule made but should not have. */
+  /** Runs after the injected failure has ended. Returns any unwanted changes that an automation rule made. */
   findHarm?(): Promise<string[]>
   /**
    * Runs after a successful action, once the services are running. Returns any mismatches between Swarmdeck's

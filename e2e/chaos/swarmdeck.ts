@@ -12,7 +12,10 @@ export const DESTINATION = 'disk'
 export const OPERATION_TIMEOUT_S = 280
 
 export interface Outcome {
-  /** `refused`: declined before anything started. `interrupted`: no response, as when Swarmdeck is killed. */
+  /**
+   * `refused` means that Swarmdeck rejected the action before starting it. `interrupted` means that no
+   * response arrived, for example because Swarmdeck was killed.
+   */
   readonly status: 'succeeded' | 'refused' | 'failed' | 'interrupted' | 'stuck'
   readonly detail: string
 }

@@ -1,4 +1,5 @@
-// The services whose data the test protects, and the shell commands that write and read that data in their containers.
+// Defines the services that the test checks for data loss. Each has shell commands that write and read its
+// data.
 // Each write stores one line of text, which is also the ID of the write.
 export const STACK = 'shop'
 export const SHELL_IMAGE = 'registry.lab:5000/web:1.0'
@@ -15,7 +16,10 @@ export interface Workload {
   readonly write: string
   /** Adds bulk data, which makes operations last long enough to be interrupted. */
   readonly addBulk: string
-  /** Prints the id of every write. Bulk data counts as one write, whose id contains its checksum. */
+  /**
+   * A shell command that prints the ID of every write. Bulk data counts as one write, with its checksum in the
+   * ID.
+   */
   readonly read: string
 }
 

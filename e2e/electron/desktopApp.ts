@@ -49,7 +49,7 @@ export class DesktopApp {
 
   /**
    * Starts the app, or returns the running one, without waiting for a window. `options` apply to this start only.
-   * Files that the test has written to the home and data folders become readable for the app.
+   * Also gives the app read access to any files that the test has written to the home and data folders.
    */
   async launch(options: LaunchOptions = {}): Promise<ElectronApplication> {
     this.session.giveToUser(this.#rootDir)
@@ -86,7 +86,10 @@ export class DesktopApp {
     return page
   }
 
-  /** Starts a second process on the same data folder, as a second click on the icon does. Resolves to its exit code. */
+  /**
+   * Starts a second process with the same data folder, as if the user had launched the app twice. Resolves to
+   * the exit code of that process.
+   */
   async launchSecondInstance(options: LaunchOptions = {}): Promise<number | null> {
     const child = this.session.spawn(this.session.runtime.executable, this.#args(options), {
       home: this.#options.folders.home,

@@ -22,7 +22,10 @@ export const displayPackages: RequiredPackages = {
   xclip: ['xclip'],
 }
 
-/** Root always gets a virtual display, because Electron runs as a non-root user who cannot access root's display. */
+/**
+ * Tests that run as root always need a virtual display. They start Electron as a non-root user, who cannot
+ * access root's display.
+ */
 export const needsVirtualDisplay = (): boolean =>
   process.platform === 'linux' &&
   (process.getuid?.() === 0 || !(process.env.DISPLAY || process.env.WAYLAND_DISPLAY))

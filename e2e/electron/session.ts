@@ -29,9 +29,15 @@ export interface DesktopSession {
   environment(home: string): Record<string, string>
   /** Makes the session's user the owner of these files and folders. */
   giveToUser(...paths: string[]): void
-  /** Returns `path` if the session's user can read it, and otherwise a copy that lasts until `close`. */
+  /**
+   * Returns `path` if the user who runs Electron can read it. Otherwise, returns the path of a readable copy,
+   * which `close` deletes.
+   */
   makeReadable(path: string): string
-  /** Starts any program as the session's user on its display. Pass `electronFlags` to Electron or the packaged app. */
+  /**
+   * Starts a program with the session's user account and display. When starting Electron or the packaged app,
+   * include `electronFlags` in the arguments.
+   */
   spawn(
     program: string,
     args: readonly string[],
@@ -103,7 +109,10 @@ export async function startDesktopSession(): Promise<DesktopSession> {
   }
 }
 
-/** Null if this process is not root. `nobody` exists on every Linux, so the tests need not create an account. */
+/**
+ * Returns the `nobody` account if this process runs as root, and null otherwise. That account exists on
+ * every Linux system, so the tests need not create one.
+ */
 function findOrdinaryUser(): DesktopSession['user'] {
   if (process.getuid?.() !== 0) return null
   const name = process.env.SWARMDECK_E2E_USER || 'nobody'

@@ -17,7 +17,10 @@ export const canStartLab = 'SWARMDECK_OWN_LABS' in process.env || 'SWARMDECK_LAB
 export interface FreshLabOptions {
   /** The number of hosts with this computer's operating system, starting at node1. */
   readonly hosts: number
-  /** Extra hosts and their base systems. `bare` has no Docker; `sid` and `trixie` have newer Docker versions. */
+  /**
+   * Maps each extra host to its base system. `bare` has no Docker. `sid` and `trixie` have newer Docker
+   * versions.
+   */
   readonly more?: Readonly<Record<string, 'bare' | 'sid' | 'trixie'>>
   /** Creates a swarm with this many managers, starting at node1. The default, 0, creates no swarm. */
   readonly managers?: number
@@ -60,7 +63,7 @@ export function noBase(...suites: readonly ('bare' | 'sid' | 'trixie')[]): strin
     : `missing base system ${missing.join(', ')}: run e2e/lab/lab.sh base ${missing[0]}`
 }
 
-/** Starts the hosts with unused names and addresses. Rejects with the output of lab.sh. */
+/** Starts the hosts with unused names and addresses. On failure, rejects with the output of lab.sh. */
 export async function freshLab({ hosts, more = {}, managers = 0 }: FreshLabOptions): Promise<FreshLab> {
   for (let slot = 0; slot < 40; slot += 1) {
     const folder = `/var/tmp/swarmdeck-fresh-${slot}`

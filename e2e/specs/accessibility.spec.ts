@@ -1,5 +1,6 @@
-// Runs axe on every page and dialog: in a typical window in light mode, and in the smallest window in dark mode.
-// Two runs are enough, because a violation depends on the colors or on the size, but rarely on both.
+// Runs axe twice on every page and dialog. One run uses light mode and a typical window size. The other uses
+// dark mode and the smallest size. Other combinations are skipped, because violations rarely depend on both
+// color and size.
 import { AxeBuilder } from '@axe-core/playwright'
 import type { Page } from '@playwright/test'
 import { expect, test } from '../fixtures/swarmdeck.ts'
@@ -17,7 +18,7 @@ async function findViolations(page: Page, label: string): Promise<string[]> {
   await page.evaluate(() =>
     Promise.all(document.getAnimations().map((each) => each.finished.catch(() => null))),
   )
-  // Legacy mode stops axe from opening a second page for every scan, which only pages with iframes need.
+  // By default, axe opens a second page for every scan in order to support iframes. Legacy mode skips that.
   const { violations } = await new AxeBuilder({ page }).setLegacyMode(true).analyze()
   return violations.flatMap(({ id, help, nodes }) =>
     nodes.map((node) => `${label}: ${id}: ${help}: ${node.target.join(' ')}: ${node.html.slice(0, 160)}`),

@@ -9,7 +9,8 @@ test(
     // Disable the demo's sample backup rule, because it would also cover the new database.
     await screen.goTo('automation')
     const backupRule = screen.main.getByRole('switch', { name: 'Run “Back up all data”' })
-    // The rows are reordered while the sample rules run, so a click at a position could hit another rule.
+    // Dispatch the click directly. Rows are reordered while the sample rules run, so a mouse click could hit the
+    // wrong rule.
     await backupRule.dispatchEvent('click')
     await expect(backupRule).not.toBeChecked()
     await screen.goTo('apps')

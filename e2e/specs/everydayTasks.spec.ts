@@ -81,7 +81,7 @@ test('everyday tasks stay within their click limits', { tag: '@core' }, async ({
   await task('find the fullest node', 2, async (mouse) => {
     await mouse.click(sidebarLink('Nodes'))
     await mouse.click(button('Disk used'))
-    // The demo's disk usage grows during the week, so compare the values with each other.
+    // Check the sort order instead of exact values, because the demo's disk usage grows during the week.
     await expect(async () => {
       const cells = await main.locator('td[data-column=diskShare]').allInnerTexts()
       const [first = NaN, ...others] = cells.map((text) => parseInt(text))

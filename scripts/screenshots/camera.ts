@@ -59,7 +59,10 @@ export class Camera {
   }
 }
 
-/** Runs `work` with a new app in new folders. `open` starts the app, so `work` can fill the folders first. */
+/**
+ * Runs `work` with a new app instance and new folders. The app does not start until `work` calls `open`, so
+ * `work` can add files to the folders first.
+ */
 export async function withWindow<T>(
   session: DesktopSession,
   work: (open: (path: string) => Promise<Page>, folders: Folders) => Promise<T>,

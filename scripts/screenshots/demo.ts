@@ -23,7 +23,10 @@ import { openHostKeyDialog, startUnknownHost } from './unknownHost.ts'
 
 interface Screenshot {
   readonly name: string
-  /** Relative to the demo cluster, such as `services/shop_web`, unless it starts with a slash. */
+  /**
+   * The page's route, such as `services/shop_web`. Without a leading slash, it is relative to the demo
+   * cluster.
+   */
   readonly path: string
   /** Runs before the screenshot is taken. */
   readonly act?: (page: Page) => Promise<unknown>

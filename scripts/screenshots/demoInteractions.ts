@@ -11,7 +11,7 @@ export const chooseFromMenu = (menu: RegExp, item: RegExp) => async (page: Page)
   await page.getByRole('menuitem', { name: item }).click()
 }
 
-/** Selects forced removal, because Swarmdeck cannot reach a demo node to make it leave. */
+/** Selects forced removal, because Swarmdeck cannot connect to a demo node to run `docker swarm leave`. */
 export async function removeByForce(page: Page): Promise<void> {
   await chooseFromMenu(/^More actions on/, /^Remove/)(page)
   await page.getByRole('dialog').getByRole('checkbox', { name: 'Remove it by force' }).check()

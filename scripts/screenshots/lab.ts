@@ -13,7 +13,8 @@ import { captureNoSwarm, captureFailures } from './failures.ts'
 
 export const captureLab = (session: DesktopSession, camera: Camera): Promise<void> =>
   withLab(session, { hosts: 3, more: { node4: 'bare' } }, async (machines) => {
-    // Uses a separate app instance, because the setup needs this server to have no saved connection.
+    // Use a separate app instance, because the setup screenshots require that this server has no saved
+    // connection.
     await withWindow(session, async (open, { data }) => {
       const id = saveConnection(data, { name: 'edge-1', endpoint: machines.ssh('node3') })
       await captureNoSwarm({ page: await open(`/c/${id}/overview`), machines, camera })
@@ -55,7 +56,7 @@ async function withLab(
   }
 }
 
-/** Writes known_hosts, because without the setup wizard the host keys were never confirmed. */
+/** Adds the host keys to known_hosts. This run skips the setup wizard, which would normally confirm them. */
 function trustHostKeys(machines: FreshLab, hosts: number, home: string): void {
   const lines = Array.from({ length: hosts }, (_, index) => {
     const node = `node${index + 1}`

@@ -1,5 +1,5 @@
-// Screenshots of the setup wizard. It starts with four servers (one without Docker, one with a blocked port)
-// and ends with three managers.
+// Takes screenshots of the setup wizard while it creates a swarm with three managers from four servers. One
+// server has no Docker, and one has a blocked port.
 import { SetupPages } from '../../e2e/pages/setupPages.ts'
 import { waitForRender } from './camera.ts'
 import { goTo, longWait, type LabContext } from './labContext.ts'

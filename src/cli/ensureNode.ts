@@ -1,4 +1,5 @@
-// Downloads a newer Node.js through npm if the system's is too old, as on Debian 13 and Ubuntu 24.04.
+// Downloads a newer Node.js through npm if the installed version is too old, as on Debian 13 and Ubuntu
+// 24.04.
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'

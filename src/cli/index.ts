@@ -44,8 +44,8 @@ else if (command.kind === 'stack') {
 }
 
 /**
- * When the window closes, sets the exit code and resolves to null. If the window cannot open, resolves to the
- * reason.
+ * Opens the app's window and waits until it closes. Then sets the exit code and resolves to null. If the
+ * window cannot open, resolves to an error message.
  */
 async function openWindow(args: readonly string[]): Promise<string | null> {
   const electron = await ensureElectron()

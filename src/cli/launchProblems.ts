@@ -25,8 +25,9 @@ export function explainLaunchFailure(electron: string, stderr: string): string |
 }
 
 /**
- * Chromium's sandbox needs user namespaces or a setuid root helper. If AppArmor restricts namespaces but
- * has a profile for Electron, this returns false, because only starting Electron shows whether the profile applies.
+ * Chromium's sandbox needs user namespaces or a setuid root helper. AppArmor can restrict user namespaces.
+ * If AppArmor has a profile for Electron, the sandbox is assumed to work. The only way to find out whether
+ * the profile applies is to start Electron.
  * @param root the file system root, which is `/` except in tests
  */
 export function isSandboxBlocked(electron: string, root: string): boolean {

@@ -41,7 +41,8 @@ export function installSteps({ port, user }: { port: number; user: string }, hos
   const { node, script } = host
   // The `out` folder contains the whole application.
   const outDir = resolve(dirname(script), '..')
-  // Copy Swarmdeck if the service cannot read a path, or if a path has characters that are special in systemd.
+  // Copy Swarmdeck if the service cannot read the Node executable or the script. Also copy it if either path
+  // contains characters that are special in systemd.
   const isCopied = ![node, script].every((path) => /^[\w@+:,./-]+$/.test(path) && host.isWorldReadable(path))
   const hasDockerGroup = host.hasGroup('docker')
   const [nodePath, scriptPath] = isCopied

@@ -44,7 +44,10 @@ export class Clock {
     if (alarm) alarm.run = null
   }
 
-  /** Runs every alarm that is due by `now`, each at its own time. The clock never moves backward. */
+  /**
+   * Runs every alarm that is due by `now`. During each callback, the clock shows that alarm's scheduled time.
+   * The clock never moves backward.
+   */
   advance(now: number): void {
     for (let first = this.#heap[0]; first && first.due <= now; first = this.#heap[0]) {
       pop(this.#heap)

@@ -216,7 +216,8 @@ describe.skipIf(process.platform === 'win32' || !hasDocker())(
       // The CLI waits for the monitor period after each change, 5 s by default.
       await docker('service', 'update', '--detach', '--update-monitor', '100ms', 'shop_cache')
       expect(await docker('service', 'scale', 'shop_cache=4')).toContain('Service shop_cache converged')
-      // The CLI omits "converged" if an update completes between two of its polls, so check the tasks.
+      // Check the tasks instead of the CLI output. The CLI does not print "converged" if an update completes
+      // between two polls.
       const expectRollout = async (state: string, image: string): Promise<void> => {
         await expect.poll(() => inspect('.UpdateStatus.State'), { timeout: 20_000 }).toBe(state)
         const tasks = await docker(

@@ -31,7 +31,8 @@ export interface DemoEngine {
 const TICK_MS = 50
 
 /**
- * Serves the swarm manager endpoints of Engine API 1.24 to 1.51. Its timer does not keep the process alive.
+ * Serves the swarm manager endpoints of Engine API 1.24 to 1.51. The simulation's timer does not keep the
+ * process alive.
  * @throws if an option is out of range or the socket cannot be created
  */
 export async function startDemoEngine(options: DemoEngineOptions): Promise<DemoEngine> {

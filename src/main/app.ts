@@ -59,15 +59,17 @@ export interface App {
   readonly receiveWebhook: ReceiveWebhook
   status(): AppStatus
   /**
-   * Calls the listener immediately when the work in progress changes, and within a few seconds when one of the
-   * counts in `AppStatus` changes. Returns an unsubscribe function.
+   * Subscribes to status changes and returns an unsubscribe function. Changes to the work in progress are
+   * reported immediately. Changes to the counts in `AppStatus` are reported within a few seconds.
    */
   onStatusChange(listener: () => void): () => void
   /** Call when the computer wakes up or comes back online. */
   resume(): void
   /**
-   * Refuses new commands, cancels running work and waits up to `SHUTDOWN_TIMEOUT_MS` for its cleanup. Then ends all streams and
-   * closes the connections and the database, which takes at most 2 seconds. Idempotent.
+   * Shuts down the app. Calling this again has no further effect.
+   * 1. Rejects new commands and cancels running operations.
+   * 2. Waits up to `SHUTDOWN_TIMEOUT_MS` for the operations to clean up.
+   * 3. Closes all streams, connections and the database. This takes at most 2 seconds.
    */
   close(): Promise<CloseResult>
 }
@@ -315,7 +317,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     const connected = saved.filter((id) => !disconnected.has(id))
     const sum = (ids: readonly string[], count: (id: string) => number): number =>
       ids.reduce((total, id) => total + count(id), 0)
-    // If another Swarmdeck process holds the lease for background work, that process runs the automation rules.
+    // Only the Swarmdeck process that holds the lease for background work runs the automation rules.
     const runsElsewhere = background !== null && !background.held && background.holder() !== null
     return {
       enabledRules: runsElsewhere

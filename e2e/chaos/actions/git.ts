@@ -95,7 +95,7 @@ export function git(random: Random): Action {
   }
 }
 
-/** Deploys two commits, so that the first forced push can go back to a commit that was deployed. */
+/** Deploys two commits, so that a later force push can reset the branch to a previously deployed commit. */
 const setUp: Action = {
   description: 'deploy a stack from Git and follow its branch',
   async run({ lab, swarmdeck }) {
@@ -118,7 +118,10 @@ const setUp: Action = {
   },
 }
 
-/** The environment variables that the branch defines, or null if its files must not be deployed. */
+/**
+ * Returns the environment variables that the branch defines. Returns null if Swarmdeck is expected not to
+ * deploy the branch.
+ */
 function readBranch({ url }: TestRepository): string | null {
   const version = /"(VERSION=\w+)"/.exec(readFileSync(join(url, COMPOSE_PATH), 'utf8'))?.[1]
   return version === undefined
@@ -150,7 +153,10 @@ async function readRunning(lab: Lab): Promise<string> {
   return parseTestVariables(await lab.docker(MANAGER, 'inspect', '--format={{json .Config.Env}}', container))
 }
 
-/** An alert for a valid commit counts as a failed action, which is allowed only if a failure was injected. */
+/**
+ * Waits until the commit is deployed or Swarmdeck raises an alert. An alert for a valid commit results in
+ * `failed`. The test accepts that result only if it injected a failure.
+ */
 async function waitForAutoDeploy(
   { lab, swarmdeck }: Context,
   head: string,

@@ -1,5 +1,7 @@
-// Runs an image update rule after a change to the registry or the service. The rule covers a web service, a
-// finished job whose image never changes, and a running job for which a newer image exists.
+// Changes the registry or the service, and then runs an image update rule. The rule covers:
+// - a web service
+// - a finished job whose image never changes
+// - a running job for which a newer image exists
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { z } from 'zod'
@@ -128,7 +130,7 @@ async function run(
     outcome,
     async findHarm() {
       const harm: string[] = []
-      // If only the test's request was interrupted, the rule is still running, so wait for it to finish.
+      // The rule may still be running even though the test's request was interrupted, so wait for it to finish.
       await retry(async () => {
         if ((await findRule(swarmdeck, ruleId))?.last?.outcome === 'running')
           throw new Error('The image rule is still running.')
@@ -170,7 +172,7 @@ async function push(lab: Lab, source: string, target: string, build: string): Pr
 
 interface ServiceState {
   readonly image: string
-  /** Changes with every update that Docker receives, including one that changes nothing or is rolled back. */
+  /** This value changes whenever Docker receives a service update, even a no-op or one that is rolled back. */
   readonly lastUpdate: string
 }
 

@@ -1,4 +1,5 @@
-// Replaces a workload's data with one of its backups: in place, or in a new volume that the service moves to.
+// Restores one of a workload's backups. The restore either overwrites the current volume or switches the
+// service to a new volume.
 import type { Backup } from '../backupLedger.ts'
 import { NODES } from '../lab.ts'
 import type { Random } from '../random.ts'
@@ -11,7 +12,8 @@ export function restore(random: Random): Action {
   const workload = random.pick(workloadNames)
   const age = random.pick(['oldest', 'newest'])
   const node = random.chance(50) ? null : random.pick(NODES)
-  // Skip backups of volumes that the service no longer uses, because they would be restored into the unused volume.
+  // Use only backups of the service's current volume. Other backups would be restored into a volume that the
+  // service no longer mounts.
   const findBackup = ({ backups, tasks }: Context): Backup | undefined =>
     backups
       .filter(({ writes }) => writes !== null)

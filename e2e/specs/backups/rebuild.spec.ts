@@ -1,4 +1,4 @@
-// Restores a cluster from S3 and a passphrase alone, and then the data of a lost node.
+// Restores a cluster using only its S3 backups and a passphrase. Then restores the data of a lost node.
 import { readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { trustHosts } from '../../fixtures/connect.ts'

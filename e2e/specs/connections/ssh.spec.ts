@@ -165,7 +165,10 @@ test.describe('with an SSH agent', () => {
   )
 })
 
-/** Starts an sshd at address `$1` that requires the key and then a code (424242). Logs each prompt to /run/codes. */
+/**
+ * Starts an sshd at address `$1` that requires an SSH key and then the verification code 424242. Each prompt
+ * is logged to /run/codes.
+ */
 const codeServer = `set -e
 ln -sf /usr/sbin/sshd /usr/sbin/sshd-code # PAM selects its configuration by program name
 printf '%s\\n' '#!/bin/sh' 'echo asked >>/run/codes' '[ "$(tr -d "\\000")" = 424242 ]' >/usr/local/bin/check-code

@@ -1,4 +1,5 @@
-// The desktop app with the services of a Linux desktop: keyring, notifications, autostart, and Chromium's network stack.
+// Tests how the app integrates with a Linux desktop: the keyring, notifications and autostart. Also tests
+// Chromium's network stack.
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'

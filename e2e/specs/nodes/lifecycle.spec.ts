@@ -25,7 +25,8 @@ test(
     await expect(nodes.row('node2').getByText('Ready')).toHaveCount(2)
     await expect(nodes.row('node3').getByText('New key')).toBeVisible()
 
-    // Swarmdeck cannot connect to the node to make it leave, so the dialog shows the error and offers forced removal.
+    // Swarmdeck cannot connect to the node to run `docker swarm leave`. The dialog shows the error and offers
+    // forced removal.
     const { ID } = await cli.inspect('node', 'node3')
     await screen.goTo(`nodes/${ID}`)
     const node = new NodeScreen(screen, 'node3')
@@ -48,7 +49,7 @@ test(
     const kernel = (await machines.exec('node3', 'uname', '-r')).trim()
     await expect(screen.region('Machine').getByText(kernel)).toBeVisible()
 
-    // A custom route is saved only if it leads to this node, so the address of node2 is rejected.
+    // The address of node2 is rejected, because a custom route must lead to the node that is being configured.
     await node.connection.getByRole('button', { name: 'Set custom route…' }).click()
     const routeDialog = screen.page.getByRole('dialog', { name: 'Custom route to node3' })
     await routeDialog.getByLabel('Host', { exact: true }).first().fill(machines.address('node2'))

@@ -1,4 +1,4 @@
-// Servers that were used before have problems that the check must find before the setup runs.
+// Tests that the setup wizard detects problems on previously used servers before it starts the setup.
 import { expect, test } from '../../fixtures/machines.ts'
 import { SetupPages } from '../../pages/setupPages.ts'
 

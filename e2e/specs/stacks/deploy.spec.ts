@@ -10,7 +10,10 @@ const web = (tag: string) => `registry.lab:5000/web:${tag}`
 /** Allows time for pulling images and for starting and stopping tasks. */
 const longTimeout = { timeout: 90_000 }
 
-/** Shortens the stop grace period (the sample images ignore SIGTERM) and the update monitor period. */
+/**
+ * Shortens the stop grace period and the update monitor period. The sample images ignore SIGTERM, so they
+ * always use the whole grace period.
+ */
 const fastUpdateYaml = `    stop_grace_period: 1s
     deploy:
       update_config:

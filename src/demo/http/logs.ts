@@ -43,7 +43,10 @@ export const logRoutes: readonly Route[] = [
   },
 ]
 
-/** Container logs only have the details that the log driver is configured to add, and the demo configures none. */
+/**
+ * Ignores the `details` parameter for container logs. Docker returns only the details configured for the log
+ * driver, and the demo configures none.
+ */
 function withoutDetails(query: URLSearchParams): URLSearchParams {
   const without = new URLSearchParams(query)
   without.delete('details')

@@ -95,7 +95,7 @@ const MOVE_OUTPUTS: Readonly<Record<string, string>> = {
   'swarmdeck-move-list': '41ed 0:0 4096 0 0 1:2 0:0 .//\n',
 }
 
-/** The output of the scripts that move a service. They see each demo volume as an empty folder. */
+/** Simulates the output of the scripts that move a service's data. Every demo volume appears to be empty. */
 export const moveOutput = ([, , , name = '']: readonly string[]): Buffer =>
   Buffer.from(MOVE_OUTPUTS[name] ?? '')
 

@@ -1,4 +1,5 @@
-// Container stats in Docker's format, and node counters that replace /proc in the demo.
+// Serves container stats in Docker's format. Also serves the node counters that a real node provides in
+// /proc.
 import { DockerApiError } from '../dockerApiError.ts'
 import {
   containerLoad,

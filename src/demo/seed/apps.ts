@@ -1,4 +1,5 @@
-// The demo's apps: shop services with a source repository and earlier versions to roll back to.
+// Defines the demo's apps. Each is a shop service with a source repository and earlier versions for
+// rollbacks.
 import { toAppRecordLabel } from '../../shared/apps/appRecord.ts'
 import { digestOf } from '../random.ts'
 import type { Cluster } from '../swarm/cluster.ts'

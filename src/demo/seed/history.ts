@@ -19,7 +19,10 @@ const createdObjects = [
 const labeled = { ago: 118 } as const
 const paused = { ago: 214, took: 9 } as const
 
-/** Returns when the slot's task was created in the seeded history, in epoch milliseconds, or null if unspecified. */
+/**
+ * Returns the creation time (epoch milliseconds) of the task in this slot. Returns null if the seeded
+ * history does not specify a time.
+ */
 export function getSeededCreationTime(cluster: Cluster, service: string, slot: number): number | null {
   const rollout = rollouts.find((each) => each.service === service)
   if (rollout) return minutesAgo(cluster, rollout.ago) + slot * 5_000

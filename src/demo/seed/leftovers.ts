@@ -19,8 +19,8 @@ export interface LeftoverContainer {
 }
 
 /**
- * The earlier image tags of each service. `days` is the time since the last task with that tag stopped, or null
- * if that task is no longer in Swarm's task history.
+ * The earlier image tags of each service. `days` is the number of days since the last task with that tag
+ * stopped. It is null if the task is no longer in Swarm's task history.
  */
 const EARLIER_TAGS: Readonly<Record<string, ReadonlyArray<readonly [tag: string, days: number | null]>>> = {
   shop_web: [

@@ -111,7 +111,7 @@ function seedTasks(cluster: Cluster, service: DemoService): void {
     const placement = placeTask(cluster, service, task)
     if ('node' in placement) seedRunningTask(cluster, task, placement.node.ID, createdMs + 4000)
     else {
-      // The orchestrator re-creates the task, so that it becomes pending with a scheduling error.
+      // Remove the task. The orchestrator creates a replacement, which stays pending with a scheduling error.
       cluster.removeTask(task)
       return
     }

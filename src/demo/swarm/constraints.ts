@@ -41,7 +41,10 @@ function parse(text: string): Constraint {
   return { key, equal: operator === '==', value }
 }
 
-/** Undefined for an unknown key, which never matches. A missing label is an empty string. */
+/**
+ * Returns the node's value for a constraint key. A missing label results in an empty string. An unknown key
+ * results in undefined, which never matches.
+ */
 function valueOf(node: DemoNode, key: string): string | undefined {
   const lower = key.toLowerCase()
   if (lower === 'node.id') return node.ID

@@ -1,10 +1,13 @@
-// Whether an update replaces a task, as swarmkit decides (IsTaskDirty).
+// Decides whether a service update must replace a task. Mirrors IsTaskDirty in swarmkit.
 import type { DemoService, DemoTask } from '../objects.ts'
 import { isSame } from './checkSpec.ts'
 import type { Cluster } from './cluster.ts'
 import { parseConstraints, satisfies } from './constraints.ts'
 
-/** True if the task template or ports changed. A placement change counts only if the task's node no longer qualifies. */
+/**
+ * Returns true if the task template or ports changed. A placement change is ignored if the task's node still
+ * satisfies the new placement.
+ */
 export function isDirty(cluster: Cluster, { Spec }: DemoService, task: DemoTask): boolean {
   if (!isSame(task.endpoint, Spec.EndpointSpec)) return true
   if (task.spec === Spec.TaskTemplate) return false

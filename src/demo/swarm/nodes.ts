@@ -34,7 +34,7 @@ export function markNodeDown(cluster: Cluster, node: DemoNode): void {
   cluster.emit('node', 'update', node.ID, { name, 'state.new': 'down', 'state.old': 'ready' })
 }
 
-/** DELETE /nodes/{id}. Only workers can be removed, and a node that is not down requires `force`. */
+/** Handles DELETE /nodes/{id}. Only workers can be removed. `force` is required unless the node is down. */
 export function removeNode(cluster: Cluster, node: DemoNode, force: boolean): void {
   checkNodeRemoval(node, force)
   cluster.removeNode(node.ID)

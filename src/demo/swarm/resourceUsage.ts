@@ -56,7 +56,10 @@ const quick = [
 /** Peaks in the afternoon, UTC. */
 const dailyWave = { turn: 86_400, share: 0.28, shift: 3.6 }
 
-/** The tasks of a service share the slow waves, like real traffic. Each task adds its own fast noise. */
+/**
+ * Simulates fluctuating load. All tasks of a service share the same slow trend, as with real traffic. Each
+ * task adds its own short-term noise.
+ */
 function createWave(sharedSeed: string, taskSeed: string): Wave {
   const waves = [
     dailyWave,
@@ -271,8 +274,8 @@ export interface MetricsHistory {
     readonly owner: string
     readonly nodeId: string
     /**
-     * One array per time span, starting with CPU percent and memory. Nodes and services add bytes received and
-     * sent. Nodes also add used disk space.
+     * One array of values per time span. Every array starts with CPU percent and memory. For nodes and services,
+     * the bytes received and sent come next. For nodes, the last value is the used disk space.
      */
     readonly values: ReadonlyArray<readonly number[]>
   }>

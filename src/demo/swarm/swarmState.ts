@@ -1,4 +1,5 @@
-// The swarm object: its spec, join tokens, unlock key and root CA, and whether this engine has left it.
+// Holds the swarm's spec, join tokens, unlock key and root CA. Also records whether this engine has left the
+// swarm.
 import { z } from 'zod'
 import { authority, type TlsInfo } from '../seed/certificateAuthorities.ts'
 import { digestOf } from '../random.ts'

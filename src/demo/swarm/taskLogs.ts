@@ -24,7 +24,10 @@ const intervals: Readonly<Record<LogFormat, number>> = {
 /** Simulates the log driver's retention limit. */
 const MAX_LINES = 2000
 
-/** The lines of one task printed after `sinceMs` and up to `untilMs`, oldest first; at most the last `tail`. */
+/**
+ * Returns the lines that a task printed after `sinceMs` and up to `untilMs`, oldest first. `tail` limits the
+ * result to the most recent lines.
+ */
 export function outputOf(task: DemoTask, sinceMs: number, untilMs: number, tail = Infinity): OutputLine[] {
   const startedAt = task.startedMs ?? (task.containerId === null ? null : Date.parse(task.since))
   if (startedAt === null) return []

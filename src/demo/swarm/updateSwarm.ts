@@ -46,7 +46,7 @@ function check({ CAConfig }: SwarmSpec): void {
     if (!['cfssl', ''].includes(Protocol)) throw new DockerApiError(400, `invalid protocol: "${Protocol}"`)
 }
 
-/** Docker fills in the swarm's root certificate for an external CA that has none. */
+/** If an external CA has no certificate, sets it to the swarm's root certificate, as Docker does. */
 function withRoots(spec: SwarmSpec, root: string): SwarmSpec {
   const externals = spec.CAConfig?.ExternalCAs
   if (!externals || externals.length === 0) return spec

@@ -20,13 +20,19 @@ export type Log = (
   fields?: Readonly<Record<string, unknown>>,
 ) => void
 
-/** Timeout for canceled work to clean up during `App.close`. The host must not exit earlier. */
+/**
+ * How long `App.close` waits for canceled work to clean up. The host process must allow this much time
+ * before it exits.
+ */
 export const SHUTDOWN_TIMEOUT_MS = 60_000
 
 export interface AppDeps {
   readonly host: 'desktop' | 'browser'
   readonly version: string
-  /** The only folder the app writes to, apart from the user's known_hosts on request. */
+  /**
+   * The folder for all files that the app writes. The only exception is known_hosts, which is updated if the
+   * user asks for it.
+   */
   readonly dataDir: string
   /** The folder that contains .ssh and .docker. */
   readonly homeDir: string

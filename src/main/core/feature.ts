@@ -10,7 +10,8 @@ export interface Feature {
   /** The helpers that this feature makes available to all actions. */
   readonly tools?: (connection: ActionTools['connection'], caller: Caller) => Partial<ActionTools>
   /**
-   * Starts the background jobs. Each job must check `lease`, which only one process per data folder holds.
+   * Starts the background jobs. Several processes can share a data folder, but only one of them holds the
+   * lease. Each job must therefore check `lease`.
    * @returns a function that stops them
    */
   readonly background?: (lease: Lease) => () => void

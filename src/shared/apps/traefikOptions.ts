@@ -1,9 +1,12 @@
-// Parses Traefik's static configuration. Traefik reads only one source: a file if there is one, otherwise arguments,
-// otherwise environment variables.
+// Parses Traefik's static configuration. Traefik reads only the first source that exists, in this order: a
+// file, command-line arguments, environment variables.
 import { parse as parseToml } from 'smol-toml'
 import { parse as parseYaml } from 'yaml'
 
-/** Keys look like `providers.swarm.network`. Keys from a file keep their case, because labels must match entry point names. */
+/**
+ * Keys look like `providers.swarm.network`. Keys from a configuration file are not lowercased, because
+ * service labels must use the exact entry point names.
+ */
 export type TraefikOptions = ReadonlyMap<string, string>
 
 export function parseTraefikArgs(args: readonly string[]): TraefikOptions {

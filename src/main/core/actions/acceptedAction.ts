@@ -39,8 +39,9 @@ export type FollowPlan =
   /** Done when no tasks are left on the node. */
   | { readonly kind: 'nodeDrains'; readonly nodeId: string }
   /**
-   * Done when a promoted node is a reachable manager, or a demoted node has left the quorum. `connected` is true
-   * if Swarmdeck is connected through this node, and so cannot read the swarm after the node is demoted.
+   * Done when a promoted node is a reachable manager, or a demoted node has left the quorum.
+   * `connected` is true if Swarmdeck is connected through this node. Demoting that node leaves Swarmdeck
+   * unable to read the swarm.
    */
   | {
       readonly kind: 'roleSettles'
@@ -54,8 +55,9 @@ export type FollowPlan =
    */
   | { readonly kind: 'caRotates'; readonly round: number; readonly issuerBefore: string }
   /**
-   * Swarmdeck runs the steps itself, and the generator yields a status after each change. If the user stops the
-   * operation, the signal aborts: the generator cancels the current request and skips the remaining steps.
+   * Swarmdeck runs the steps itself. The generator yields a status after each change.
+   * The signal aborts if the user stops the operation. The generator then cancels the current request and
+   * skips the remaining steps.
    */
   | {
       readonly kind: 'steps'
@@ -83,12 +85,15 @@ export interface AcceptedAction {
   readonly onStart?: (operationId: string) => void
   /** Runs after the change has converged and before the operation ends. If it throws, the operation fails with that error. */
   readonly verify?: (tools: StepTools, signal: AbortSignal) => Promise<void>
-  /** Checks the service's sites after a polled change has converged. Multi-step actions run their guard themselves. */
+  /**
+   * Checks the service's websites after the change has converged. Multi-step actions run this check in their
+   * own steps instead.
+   */
   readonly siteGuard?: SiteGuard | undefined
   readonly onEnd?: (state: OperationState, detail: string) => void
   /**
-   * Describes each active temporary change and the command that reverts it. Shown if the cleanup at shutdown
-   * fails. Replica counts in `replicaJournal` are reported separately.
+   * Lists the temporary changes that are still in effect, each with the command that reverts it. The list is
+   * shown if cleanup fails at shutdown. Replica counts in `replicaJournal` are reported separately.
    */
   readonly leftovers?: () => readonly string[]
   /**

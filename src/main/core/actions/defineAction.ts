@@ -15,7 +15,10 @@ export interface ActionContext<Tools = ActionTools> {
 export type PreviewBody = Omit<ActionPreview, 'commands' | 'asOf'> & Partial<Pick<ActionPreview, 'commands'>>
 
 export interface ActionDefinition<Input extends Action, Tools = ActionTools> {
-  /** False if the action opens its own connections. It must then not use `context.engine`, because Docker may be down. */
+  /**
+   * Set to false if the action opens its own connections. Such an action must not use `context.engine`,
+   * because Docker may be down.
+   */
   readonly needsEngine?: false
   /** Describes the effects without changing anything. Throws if `run` is known to fail. */
   readonly preview: (action: Input, context: ActionContext<Tools>) => Promise<PreviewBody>

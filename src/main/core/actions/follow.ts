@@ -1,4 +1,4 @@
-// Polls an accepted action once a second until it finishes, and retries if the connection is lost.
+// Polls the progress of an action once a second until it finishes. Retries if the connection is lost.
 import { AppError, assertNever, type ErrorCode } from '../../../shared/errors.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { FollowPlan } from './acceptedAction.ts'
@@ -23,7 +23,10 @@ const POLL_INTERVAL_MS = 1000
 /** Plans for changes that Docker carries out by itself while Swarmdeck polls their progress. */
 export type PolledPlan = Exclude<FollowPlan, { kind: 'nothing' | 'steps' }>
 
-/** Yields a status per poll until the state is no longer `running`. If `signal` aborts, there is no final status. */
+/**
+ * Yields a status after each poll until the state is no longer `running`. If `signal` aborts, the generator
+ * ends without a final status.
+ */
 export async function* follow(
   plan: PolledPlan,
   name: string,
@@ -77,7 +80,10 @@ export async function* runFollower(
   }
 }
 
-/** Errors that end when the connection is restored. Docker continues the change in the meantime. */
+/**
+ * Temporary errors that clear when the connection is restored. Docker keeps applying the change in the
+ * meantime.
+ */
 const TRANSIENT_CODES: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'connection.notConnected',
   'link.lost',

@@ -17,8 +17,8 @@ export interface FollowStatus {
   /** True if the cluster is temporarily unreachable. `detail` gives the reason. */
   readonly isUnreachable?: boolean
   /**
-   * Timeout for making no progress in this state. Defaults to `STALL_TIMEOUT_MS`. Use Infinity if the `Follower`
-   * enforces its own deadline.
+   * How long the operation may stay in this state without making progress. Defaults to `STALL_TIMEOUT_MS`. Use
+   * Infinity if the `Follower` enforces its own deadline.
    */
   readonly timeoutMs?: number
   /** Set when a job has finished. */
@@ -27,13 +27,16 @@ export interface FollowStatus {
 
 export type Nodes = ReadonlyMap<string, Pick<SwarmNode, 'hostname' | 'state'>>
 
-/** Polls one change. `resume` is called if the connection was lost since the last poll. */
+/** Polls the progress of one change. `resume` is called if the connection was lost since the last poll. */
 export interface Follower {
   poll(engine: Engine, nodes: Nodes, signal: AbortSignal): Promise<FollowStatus>
   resume(): void
 }
 
-/** Measures the time without progress. Only a state not seen before resets the timer, so a flapping service times out. */
+/**
+ * Measures how long an operation has made no progress. Returning to an earlier state does not reset the
+ * timer, so a flapping service still times out.
+ */
 export class StallTimer {
   readonly #states = new Set<string>()
   #progressAt: number | null = null

@@ -21,8 +21,9 @@ export interface BatchItem {
 }
 
 /**
- * Yields the progress after each change. If any items fail, throws a single error with the number of failures
- * and their distinct messages and hints. Items that have not started when `signal` aborts are skipped.
+ * Yields the progress after each change. If any items fail, throws one combined error. That error contains
+ * the number of failures and each distinct message and hint.
+ * When `signal` aborts, items that have not started are skipped.
  * @param summarize describes a full or partial result, as in `created on 3 nodes`
  * @param sequential runs one item at a time and shows its progress
  */
@@ -81,7 +82,10 @@ function describeOtherErrors(errors: readonly AppError[]): string[] {
   return [...messages.slice(1), ...(unlisted > 0 ? [`${unlisted} more failed.`] : [])]
 }
 
-/** If `work` fails, adds `prefix` (such as a node name) to the error message, unless the message contains it. */
+/**
+ * If `work` fails, prepends `prefix` (such as a node name) to the error message. A message that already
+ * contains the prefix is left unchanged.
+ */
 export async function withErrorPrefix<T>(prefix: string, work: Promise<T>): Promise<T> {
   try {
     return await work

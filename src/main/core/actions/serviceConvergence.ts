@@ -1,5 +1,6 @@
-// Decides whether a service change has converged, as `docker service update` does. Uses Docker's update status
-// if there is one. Otherwise, every up-to-date task must keep running, or complete if the service runs once.
+// Decides whether a service change has converged, as `docker service update` does. Docker's update status is
+// used if it exists. Otherwise, every up-to-date task must keep running. For a service that runs only once,
+// every task must complete instead.
 import { isDeepStrictEqual } from 'node:util'
 import { getPath, numberOf } from '../../../shared/util/json.ts'
 import { ignoresStartInterval, type SwarmNode } from '../../../shared/model/node.ts'
@@ -50,7 +51,10 @@ type TaskCounts = Pick<FollowStatus, 'progress' | 'log'> & {
   readonly stateLabel: string
 }
 
-/** In these states the caller must load all tasks (`tried`), because the failed task may have another spec. */
+/**
+ * If this returns true, the caller must load all of the service's tasks into `tried`. The task that failed
+ * may not use the current spec.
+ */
 export const isPausedOrRolledBack = ({ update }: Pick<Service, 'update'>): boolean =>
   update.state === 'paused' || update.state.startsWith('rollback')
 

@@ -1,4 +1,5 @@
-// Withholds the success of a deploy until the websites that worked before it have been checked again.
+// After a deploy, rechecks the websites that worked before it. The deploy is not reported as successful
+// until this check has finished.
 import type { StepStatus } from './acceptedAction.ts'
 
 export interface SiteVerdict {
@@ -18,9 +19,12 @@ export type SiteGuard = (signal: AbortSignal) => AsyncGenerator<string, SiteVerd
 export interface GuardedDeploy {
   /** IDs or names of the services whose sites are checked. */
   readonly services: readonly string[]
-  /** IDs of those services that the deploy does not update. They are never rolled back. */
+  /** The IDs of the services that the deploy does not update. These services are never rolled back. */
   readonly unchanged?: readonly string[]
-  /** An automatic deploy is rolled back if it breaks a site. A deploy by a rule is always automatic. */
+  /**
+   * An automatic deploy is rolled back if it breaks a website. Deploys started by an automation rule always
+   * count as automatic.
+   */
   readonly isAutomatic?: boolean | undefined
 }
 

@@ -36,13 +36,22 @@ export interface Step {
   readonly title: string
   /** Referenced by `needs`. */
   readonly id?: string
-  /** Ids of the steps that must finish first. Default: the previous step. Ready steps run in parallel. */
+  /**
+   * The IDs of the steps that must finish before this step starts. Defaults to the previous step. Steps whose
+   * dependencies have finished run in parallel.
+   */
   readonly needs?: readonly string[]
-  /** If true, the step runs even after a failure or a stop. Use it for steps that revert temporary changes. */
+  /**
+   * If true, the step runs even if the operation has failed or was stopped. Use this for steps that revert
+   * temporary changes.
+   */
   readonly always?: boolean
-  /** If this step throws, stop all other steps. By default, only its dependents are skipped. */
+  /** If true, an error in this step stops all other steps. By default, only dependent steps are skipped. */
   readonly halts?: boolean
-  /** Returns a short description if the step is already done, as after an earlier run. Otherwise null. */
+  /**
+   * Checks whether the step is already done, for example by an earlier run. Returns a short description if it
+   * is, and null otherwise.
+   */
   checkDone?(tools: StepTools, signal: AbortSignal): Promise<string | null>
   /** Must return soon after `signal` aborts. If it throws, dependent steps are skipped. */
   run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome>
@@ -53,7 +62,10 @@ export interface StepsSummary {
   now?(): string | null
   /** The result after all steps have run. A plain string means `converged`. */
   done(): string | Pick<StepStatus, 'state' | 'detail' | 'exitCode'>
-  /** The state after a failure or stop, as one sentence without a period. Called after the cleanup steps. */
+  /**
+   * Describes the state that a failed or stopped operation left behind. Returns one sentence without a period.
+   * It is called after the cleanup steps.
+   */
   describeState(): string
 }
 
@@ -61,7 +73,10 @@ export interface StepsSummary {
 const CLEANUP_TIMEOUT_MS = 60_000
 const MAX_PARALLEL_STEPS = 8
 
-/** Yields a status after each change. Ends with a state other than `running`, or throws a failed step's error. */
+/**
+ * Runs the steps and yields a status after each change. The last status has a state other than `running`. If
+ * a step fails, its error is thrown instead.
+ */
 export async function* runSteps(
   steps: readonly Step[],
   summary: StepsSummary,
@@ -178,7 +193,10 @@ interface QueuedUpdate {
   readonly acknowledge: () => void
 }
 
-/** Tracks the state of all steps. After a step reports progress, it waits until the caller has read the report. */
+/**
+ * Tracks the state of all steps. A step that reports progress is paused until the caller has read the
+ * report.
+ */
 class StepTracker {
   readonly #steps: readonly Step[]
   readonly #closing: StepsSummary
@@ -268,7 +286,10 @@ class StepTracker {
     })
   }
 
-  /** Merges the queued updates. A line that several steps repeat, such as a lost connection, is logged once. */
+  /**
+   * Merges the queued updates into one status. If several steps log the same line, such as a lost connection
+   * message, the line appears only once.
+   */
   next(): { readonly status: StepStatus; acknowledge(): void } | null {
     const updates = this.#queue.splice(0)
     const last = updates.at(-1)?.update

@@ -1,4 +1,5 @@
-// Describes why a service's tasks are not running, in one clause followed by Docker's own message.
+// Explains why a service's tasks are not running. Each explanation is a short reason followed by Docker's
+// message.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
@@ -47,7 +48,10 @@ export function onNodes(tasks: readonly Placed[], nodes: ProblemContext['nodes']
   return names.length === 0 ? '' : ` on ${formatList(names)}`
 }
 
-/** Returns a message such as `node3 is down`, or null if none of the tasks is on a node that is down. */
+/**
+ * Returns a message such as `node3 is down` for the nodes of these tasks. Returns null if no such node is
+ * down.
+ */
 export function describeDownNodes(tasks: readonly Placed[], nodes: Nodes): string | null {
   const lost = tasks.filter(({ nodeId }) => nodes.get(nodeId ?? '')?.state === 'down')
   const names = hostnames(lost, nodes)

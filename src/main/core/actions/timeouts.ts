@@ -12,7 +12,10 @@ export const TASK_STOP_TIMEOUT_MS = 30 * MINUTE_MS
 /** A running job shows no progress, so only its total time is limited. */
 export const JOB_TIMEOUT_MS = 24 * 60 * MINUTE_MS
 export const CONNECTION_TIMEOUT_MS = 30 * MINUTE_MS
-/** Deliberately long, because the retried request may restart a stopped service. Giving up would leave it down. */
+/**
+ * This timeout is long because the retried request may be restarting a stopped service. Giving up would
+ * leave that service down.
+ */
 export const RETRY_TIMEOUT_MS = 24 * 60 * MINUTE_MS
 
 export const formatTimeout = (ms: number): string =>

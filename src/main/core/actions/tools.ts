@@ -60,7 +60,10 @@ export interface ActionTools {
   readonly replicaJournal: ReplicaJournal
   /** Throws `data.atRisk` if the changes put data at risk. Used by actions that compute their changes while running. */
   readonly guardData?: (changes: readonly SpecChange[]) => Promise<void>
-  /** Call before a deploy changes anything. Returns undefined if its services have no working site. */
+  /**
+   * Call this before a deploy changes anything. Returns undefined if none of the deployed services has a
+   * working website.
+   */
   readonly guardSites?: (deploy: GuardedDeploy, signal: AbortSignal) => Promise<SiteGuard | undefined>
   /**
    * Updates backup rules after a volume has moved.
@@ -86,7 +89,7 @@ export interface StackFileTools {
   ): Promise<PreviewBody>
   /**
    * Call before the service changes.
-   * @returns a function that writes the file, and reports failures as warnings
+   * @returns a function that writes the stack file. That function reports failures as warnings.
    */
   prepareWrite(
     context: ActionContext,
@@ -122,9 +125,12 @@ export interface PinJournal {
   get(serviceId: string): Pin | null
   add(pin: Pin): void
   remove(serviceId: string): void
-  /** Removes the service's temporary constraints, if any, in the background once the service is running. */
+  /** Waits in the background until the service is running, and then removes its temporary constraints. */
   releaseLater(serviceId: string): void
-  /** True while the pin must stay, because another node may have an incomplete copy of the service's data. */
+  /**
+   * Returns true if the service must stay pinned to its node, because another node may have an incomplete copy
+   * of its data.
+   */
   isHeld?(serviceId: string): boolean
 }
 
@@ -156,7 +162,7 @@ export type VolumesByNode = ReadonlyMap<string, readonly FoundVolume[]>
 export interface NewestImageOptions {
   /** Images whose tags are skipped, with or without a digest. */
   readonly except?: readonly string[] | undefined
-  /** True for a preview, which may use a cached tag list because it repeats every few seconds. */
+  /** True for a preview. Previews refresh every few seconds, so they may use a cached tag list. */
   readonly isPreview?: boolean
 }
 
@@ -165,7 +171,10 @@ export interface ImageRule {
   /** True if the rule runs only once and has not succeeded yet. */
   readonly isOneTime: boolean
   readonly hasSucceeded: boolean
-  /** Updates the rule for this service: saves `lastImage` and adds `rejected` to the images to skip. */
+  /**
+   * Saves the image update rule's state for this service. Stores `lastImage`, and adds `rejected` to the list
+   * of images to skip.
+   */
   remember(service: string, memory: { readonly lastImage?: string; readonly rejected?: string }): void
 }
 

@@ -58,7 +58,7 @@ async function findActiveJobNames(
   return ids.flatMap((id) => names.get(id) ?? [])
 }
 
-/** @param seen ids of all tasks seen on the node during the drain; this function adds to it */
+/** @param seen the IDs of all tasks seen on the node during the drain. This function adds new IDs to it. */
 export function getDrainStatus(
   { name, availability, down, tasks, jobs }: DrainSnapshot,
   seen: Set<string>,

@@ -16,8 +16,10 @@ import { describeDownNodes, explainTaskFailure, onNodes, describeTaskProblem } f
 /** If Docker does not replace a failed task within this time, the job counts as failed. */
 const ABANDONED_AFTER_MS = 15_000
 /**
- * Without `max_attempts`, Docker retries forever. Such a job counts as failed once it has failed MIN_FAILURES
- * times and MIN_RETRY_MS has passed since its first failure.
+ * Without `max_attempts`, Docker retries a job forever. Swarmdeck reports such a job as failed when both of
+ * these are true:
+ * - The job has failed MIN_FAILURES times.
+ * - MIN_RETRY_MS has passed since its first failure.
  */
 const MIN_FAILURES = 3
 const MIN_RETRY_MS = 60_000
@@ -85,7 +87,7 @@ export class JobRun {
     if (last !== undefined) {
       const attempts = failures.filter((task) => getSlotKey(task) === getSlotKey(last)).length
       const failure = `The job failed${attempts > 1 ? ` ${attempts} times, most recently` : ''}${describeExit(last, snapshot)}`
-      // When another task of a job completes, Docker replaces a failed task regardless of the restart policy.
+      // Whenever one task of a job completes, Docker also replaces failed tasks, regardless of the restart policy.
       const isFinal = service.restart === 'none' && (done.size === 0 || !isJob(service))
       const graceMs = isFinal ? 0 : ABANDONED_AFTER_MS
       if (this.#abandonedSince !== null && nowMs - this.#abandonedSince >= graceMs)
@@ -154,7 +156,10 @@ const LOG_TIMEOUT_MS = 10_000
 const LOG_ATTEMPTS = 3
 const LOG_RETRY_DELAY_MS = 500
 
-/** Returns the last log lines of the latest failed or completed tasks. Filters by task ID to avoid clock skew. */
+/**
+ * Returns the last log lines of the most recent failed or completed tasks. Lines are selected by task ID
+ * instead of by time, because the nodes' clocks may differ.
+ */
 export async function readJobOutput(
   engine: Engine,
   tasks: readonly Task[],
@@ -175,7 +180,10 @@ export async function readJobOutput(
   return outputs.flat()
 }
 
-/** Retries after an error, or if a failed task's log is empty, because a busy node can miss the log request. */
+/**
+ * A busy node can miss a log request. This function therefore retries after an error, and also if the log of
+ * a failed task is empty.
+ */
 async function readTaskOutput(
   engine: Engine,
   task: Task,

@@ -13,7 +13,8 @@ type Role = SwarmNode['role']
 const PROMOTION_STUCK_AFTER_MS = 120_000
 
 /**
- * Polls GET /nodes/{id}. After two minutes, reports the likely cause of a stuck promotion. Docker keeps trying.
+ * Polls GET /nodes/{id}. If a promotion is stuck for two minutes, reports the likely cause. Docker keeps
+ * trying to promote the node.
  * @param connected whether Swarmdeck is connected through this node
  */
 export function watchRoleChange(nodeId: string, role: Role, connected: boolean): Follower {
@@ -77,7 +78,10 @@ function getRoleStatus(
   )
 }
 
-/** Existing managers must connect to a promoted node before it joins the quorum. Until then, it cannot be demoted. */
+/**
+ * A promoted node joins the quorum only after the existing managers have connected to it. Until then, the
+ * node cannot be demoted.
+ */
 function describeBlockedPromotion({ hostname, state, manager }: SwarmNode): string {
   const symptom =
     state === 'ready' ? 'is not responding as a manager:' : `is ${state}: unless it is powered off,`

@@ -82,7 +82,10 @@ export function watchServiceUpdate(
   }
 }
 
-/** Whether updating the service starts a job run. Scaling a run-once service to 0 does not. */
+/**
+ * Returns true if updating the service starts a job run. Scaling a run-once service to 0 does not start a
+ * run.
+ */
 const startsRun = (service: Service): boolean =>
   isJob(service) || (isRunOnce(service) && (service.mode.kind !== 'replicated' || service.mode.replicas > 0))
 
@@ -152,7 +155,7 @@ async function withTasks(
     service: (id) => services.get(id),
     nodeName: (id) => nodes.get(id)?.hostname,
   }
-  // `_up-to-date` also matches earlier runs of a job that was deployed again without a change.
+  // If a job was redeployed without changes, Docker's `_up-to-date` filter also matches tasks of earlier runs.
   const iterations = new Map<unknown, number>(found.map((raw) => [raw.ID, iterationOf(raw['JobStatus'])]))
   const isCurrentRun = (task: unknown): boolean =>
     iterationOf(task) === iterations.get(getPath(task, 'ServiceID'))

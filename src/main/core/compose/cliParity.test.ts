@@ -1,4 +1,5 @@
-// Checks that every corpus file converts to the requests recorded from each Docker CLI release.
+// Checks that each sample file produces the same API requests that were recorded from each Docker CLI
+// release.
 import { describe, expect, it } from 'vitest'
 import { corpusFiles, folders, golden, releases } from '../../../testing/compose/corpus/goldens.ts'
 import { corpusSource, outcomeOf } from '../../../testing/compose/corpus/corpusSource.ts'

@@ -1,4 +1,5 @@
-// Runs the installed Docker CLIs to verify the recordings and the list of rejected files.
+// Runs the installed Docker CLIs to verify that the recorded requests and the list of rejected files are
+// accurate.
 import { describe, expect, it } from 'vitest'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,7 +1,9 @@
-// A stack file after merging, interpolation, validation and conversion to the long syntax. Keys are spelled as
-// `docker stack config` prints them. This is the output of loading and the input to converting and planning.
-// Durations are in nanoseconds and sizes in bytes. Missing keys stay absent, and empty values (`dns: []`,
-// `logging: {}`, `limits: {}`, `update_config: {}`, `driver_opts: {}`) stay empty, because the CLI sends them.
+// A stack file after merging, interpolation, validation and conversion to the long syntax. The loader
+// produces it, and the converter and the planner consume it.
+// Keys are spelled as `docker stack config` prints them. Durations are in nanoseconds and sizes are in
+// bytes.
+// Missing keys stay absent. Empty values are preserved, because the Docker CLI sends them. Examples are
+// `dns: []`, `logging: {}`, `limits: {}`, `update_config: {}` and `driver_opts: {}`.
 
 export type Mapping = Readonly<Record<string, string>>
 /** Null marks a variable with no value in the file or the environment. It is sent to Docker as a bare `KEY`. */
@@ -21,8 +23,8 @@ export interface ComposeFile {
 /** Inputs other than the Compose files. Paths are normalized and relative to the project root. */
 export interface ComposeInputs {
   /**
-   * Files that a secret refers to in any merged file, even if a later file overrides the secret. Also includes
-   * the `.env` file if that file contains a multiline value.
+   * The files that are used as secrets in any of the merged Compose files. A file stays in this set even if a
+   * later Compose file overrides the secret. The `.env` file is included if it contains a multiline value.
    */
   readonly bySecrets: ReadonlySet<string>
   /** Files used by env_file and configs. */

@@ -1,4 +1,5 @@
-// Loads large stack files in a worker thread. One megabyte takes two seconds and would block the main thread.
+// Loads large stack files in a worker thread. Loading 1 MB takes two seconds, which would block the main
+// thread.
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { Worker } from 'node:worker_threads'

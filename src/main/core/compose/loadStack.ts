@@ -25,8 +25,9 @@ export interface LoadResult {
 }
 
 /**
- * Parses, interpolates, validates and merges the files as `docker stack deploy` does. Invalid content is reported
- * as problems instead of thrown. Relative bind mounts are resolved against PWD if it is set, and `~` against HOME.
+ * Parses, interpolates, validates and merges the files as `docker stack deploy` does. Invalid content does
+ * not throw, and is returned as a list of problems.
+ * Relative bind mounts are resolved against PWD if it is set. `~` is resolved against HOME.
  */
 export function loadStack(source: StackSource): LoadResult {
   const loaded = loadFiles(source)

@@ -1,4 +1,5 @@
-// Compares merging with golden.yaml, the output of `docker stack config -c first.yml -c second.yml` in 28.2.
+// Compares the merge result with golden.yaml. That file is the output of `docker stack config -c first.yml
+// -c second.yml` in Docker CLI 28.2.
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { parse } from 'yaml'
@@ -23,7 +24,10 @@ const golden = z
 const section = (name: 'services' | 'networks' | 'volumes') =>
   z.record(z.string(), record).parse(golden[name])
 
-/** Formats a service like the CLI: omits env_file and port fields that are 0; prints sizes and durations as strings. */
+/**
+ * Formats a service as the Docker CLI prints it. `env_file` is omitted, and so are port fields with the
+ * value 0. Sizes and durations become strings.
+ */
 function asPrinted(service: ComposeService): Record<string, unknown> {
   const { name: _name, ignored: _ignored, ...rest } = service
   const ports = service.ports?.map((port) =>

@@ -11,7 +11,10 @@ import { serviceSpec } from './convert/service.ts'
 export type { ConvertProblem, Json } from './convert/convertContext.ts'
 
 export interface StackRequests {
-  /** Bodies for POST /networks/create, for the stack's networks that are in use. `name` is the Docker name. */
+  /**
+   * Bodies for POST /networks/create. Only networks that a service uses are included. `name` is the network's
+   * name in Docker.
+   */
   readonly networks: readonly { readonly name: string; readonly body: Json }[]
   /** These networks must already exist and have swarm scope. */
   readonly externalNetworks: readonly string[]

@@ -28,8 +28,9 @@ const inspectSchema = z.object({
 })
 
 /**
- * Creates and starts a container, and always removes it. `body` should request a TTY so that the logs are plain text.
- * @returns the exit code and, if that is not 0, the last log lines joined by `; `.
+ * Creates and starts a container, and always removes it afterward. `body` should request a TTY, so that the
+ * logs are plain text.
+ * @returns the exit code. For a nonzero code, also returns the last log lines, joined by `; `.
  * Errors: `image.unresolved`, engine errors, the signal's abort reason.
  */
 export async function* runContainer(
@@ -79,7 +80,8 @@ export async function* runContainer(
     try {
       await removeContainer(await host.engine(cleanupSignal), id, cleanupSignal)
     } catch {
-      // Ignore a failed cleanup. If the leftover container later blocks a volume's removal, Docker reports its ID.
+      // Ignore cleanup errors. If the leftover container later prevents removing a volume, Docker's error names
+      // the container.
     }
   }
 }

@@ -4,7 +4,8 @@ const INITIAL_DELAY_MS = 500
 const MAX_DELAY_MS = 5000
 
 /**
- * Doubles from 0.5 s to 5 s, minus up to a third as jitter so that many windows do not retry at once.
+ * Returns the retry delay, which doubles with each attempt from 0.5 s up to 5 s. Random jitter shortens it
+ * by up to a third, so that multiple windows do not retry at the same time.
  * @param attempt 1 after the first failure
  */
 export function backoffMs(attempt: number, random: () => number = Math.random): number {
@@ -24,8 +25,8 @@ export const isWorthRetrying = (error: AppError, connectedBefore: boolean): bool
   (connectedBefore && (startupErrorCodes.has(error.code) || isInconclusiveAuthFailure(error)))
 
 /**
- * While it boots or shuts down, a server drops every login except root's (pam_nologin) without explicitly
- * rejecting it.
+ * While a server boots or shuts down, pam_nologin blocks all users except root. The server then drops the
+ * SSH connection without explicitly rejecting the credentials.
  */
 export const isInconclusiveAuthFailure = ({
   code,

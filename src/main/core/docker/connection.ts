@@ -16,7 +16,10 @@ import { waitUntilReady } from './waitUntilReady.ts'
 
 export type { TransportDeps } from '../endpoints/transportDeps.ts'
 
-/** After a wake or network change, restart attempts older than this, which probably used the old network. */
+/**
+ * When the computer wakes up or changes networks, connection attempts older than this are restarted. They
+ * probably used the previous network.
+ */
 const STALE_ATTEMPT_MS = 2_000
 
 export class EngineConnection {
@@ -99,7 +102,10 @@ export class EngineConnection {
     return waitUntilReady(this, signal)
   }
 
-  /** Answers the prompt of the `asking` state; null cancels it. Answers to an earlier prompt are ignored. */
+  /**
+   * Answers the pending prompt in the `asking` state. Pass null to cancel the prompt. Answers to an earlier
+   * prompt are ignored.
+   */
   answer(askId: string, answers: readonly string[] | null): void {
     if (this.#state.state === 'asking' && this.#state.askId === askId) this.#answer?.(answers)
   }
@@ -112,7 +118,10 @@ export class EngineConnection {
     this.#listeners.clear()
   }
 
-  /** Reconnects after a wake or network change, unless already connected or the failure needs user input. */
+  /**
+   * Reconnects after the computer wakes up or changes networks. Does nothing if the connection is open, or if
+   * the last failure requires user input.
+   */
   #resume(): void {
     const startedAt = this.#attempt === null ? null : this.#attemptStartedAt
     const isStale = startedAt !== null && Date.now() - startedAt > STALE_ATTEMPT_MS

@@ -23,8 +23,9 @@ export interface ExecResult {
 }
 
 /**
- * @throws AppError `engine.notFound`; `engine.conflict` if the container is not running; `terminal.noShell` if
- * the command does not exist
+ * @throws AppError `engine.notFound`
+ * @throws AppError `engine.conflict` if the container is not running
+ * @throws AppError `terminal.noShell` if the command does not exist
  */
 export async function execInContainer(
   engine: Engine,
@@ -77,7 +78,10 @@ export async function* execStream(
   })
   if (input !== undefined) void writeInput(stream, input, signal)
   let stderr = ''
-  /** Output that may be Docker's "executable not found" error, which arrives like normal command output. */
+  /**
+   * Holds output that may be Docker's "executable not found" error. Docker sends that error as normal command
+   * output.
+   */
   let startError: Buffer | null = null
   let isFirst = true
   try {

@@ -64,7 +64,10 @@ async function findLocalEngines(deps: DiscoveryDeps, savedAs: SavedAs): Promise<
     .map(({ name, socket }) => toDiscovered('local', name, { kind: 'local', socket }, savedAs))
 }
 
-/** Skips Git hosts. Hosts are saved by their alias, as passed to `ssh`, and shown with the resolved address. */
+/**
+ * Lists the hosts in the SSH config, except Git servers. Each endpoint stores the host's alias, but displays
+ * the resolved address.
+ */
 async function findSshHosts(deps: DiscoveryDeps, savedAs: SavedAs): Promise<DiscoveredEndpoint[]> {
   const endpoints: DiscoveredEndpoint[] = []
   for (const { alias, options } of await listNamedHosts(deps)) {

@@ -43,8 +43,9 @@ interface Scan {
 const scans = new WeakMap<Engine, Map<string, Scan>>()
 
 /**
- * Callers that arrive during a scan share the result of the next scan, because the current one may miss recent
- * changes. Docker 20.10 scans everything, regardless of the requested types.
+ * Calls made during a running scan wait for the next scan and share its result. The running scan is not
+ * used, because it may miss recent changes. Docker 20.10 scans everything, regardless of the requested
+ * types.
  * @throws AppError see requestJson
  */
 export function readDiskUsage(

@@ -7,6 +7,9 @@ export interface Engine {
   readonly engineVersion: string
   /** The maximum number of concurrent requests and streams. Unlimited if omitted. */
   readonly maxSockets?: number
-  /** Whether another terminal can be opened without starving requests. Always true if omitted. */
+  /**
+   * Returns true if opening another terminal would still leave enough sockets for API requests. If this
+   * function is omitted, there is no limit.
+   */
   readonly hasCapacity?: () => boolean
 }

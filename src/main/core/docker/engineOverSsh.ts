@@ -11,8 +11,8 @@ import { SshLink } from './sshTransport.ts'
 import { isPasswordExpired, passwordExpiredError } from '../ssh/expiredPassword.ts'
 
 /**
- * sshd allows 10 sessions per connection (MaxSessions), and each dial-stdio uses one. That leaves 8 for requests,
- * one for the ping and one for short commands.
+ * sshd allows 10 sessions per connection (MaxSessions), and each dial-stdio process uses one. One session is
+ * reserved for pings and one for short commands. That leaves 8 for API requests.
  */
 const MAX_SESSIONS = 8
 /** A reduced limit, used if terminals and scripts share the SSH connection. */
@@ -52,9 +52,11 @@ export async function openSsh(
 }
 
 /**
- * Locates Docker over an existing SSH connection, which stays open. Tries, in order: the forwarded socket; the
- * socket of the user's Docker context (rootless Docker), unless a custom socket is set;
- * `docker system dial-stdio`; and the same command with `sudo -n`.
+ * Locates Docker over an existing SSH connection, which stays open. Tries these methods in order:
+ * 1. Forward the Docker socket.
+ * 2. Forward the socket of the user's Docker context (rootless Docker), unless a custom socket is set.
+ * 3. Run `docker system dial-stdio`.
+ * 4. Run the same command with `sudo -n`.
  * @param sessions the number of sshd sessions that dial-stdio may use, not counting the ping
  * @throws AppError docker.notFound, docker.notRunning, docker.permission, docker.tooOld, docker.tooNew, docker.notAnEngine
  */
@@ -132,8 +134,8 @@ async function readContextSocket(ssh: SshLink, signal: AbortSignal): Promise<str
 }
 
 /**
- * Non-login shells have a shorter PATH, which may miss a snap or a manually installed docker. The PATH is
- * extended inside sh, so this works with any login shell.
+ * Extends PATH, because a non-login shell may not find a Docker CLI that was installed manually or as a
+ * snap. The script runs in sh, so it works regardless of the user's shell.
  */
 const inShell = (script: string, ...args: readonly string[]): string =>
   ['sh', '-c', `PATH=$PATH:/usr/sbin:/usr/local/bin:/snap/bin; ${script}`, 'sh', ...args]

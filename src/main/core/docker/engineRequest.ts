@@ -1,4 +1,5 @@
-// Sends Docker API requests for which dockerode's methods cannot pass the query, credentials or abort signal.
+// Sends raw Docker API requests. Use this if dockerode's method cannot pass the query, credentials or abort
+// signal.
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { tryParseJson } from '../platform/tryParseJson.ts'
 import { retryOnce } from './retryOnce.ts'

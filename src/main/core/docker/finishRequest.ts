@@ -3,8 +3,8 @@ import { delayAbort } from '../platform/delayAbort.ts'
 const FINISH_TIMEOUT_MS = 30_000
 
 /**
- * Lets a create request that has already started finish after `signal` aborts. Docker can create the object even
- * if the client disconnects, and the caller needs the response to remove the object again.
+ * Lets a create request finish even if `signal` aborts while it is in progress. Docker may create the object
+ * after the client disconnects, and the caller needs the response in order to remove that object.
  */
 export async function finishRequest<T>(
   signal: AbortSignal,

@@ -26,7 +26,7 @@ const RESUME_SILENCE_MS = 2_000
 
 /**
  * @param onBeat called with each round-trip time
- * @param onDead called at most once; no callback follows it
+ * @param onDead called at most once. No other callback is called afterward.
  * @param options.onResume subscribes to wake and network events, each of which triggers an extra ping
  * @returns a function that stops the heartbeat
  */

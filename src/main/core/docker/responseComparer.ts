@@ -13,7 +13,7 @@ export class ResponseComparer {
     this.#previous = previous
   }
 
-  /** Returns the chunks that need parsing: an empty list while the response matches. */
+  /** Returns the chunks that need parsing. The list is empty as long as the response matches the previous one. */
   add(chunk: Buffer): readonly Buffer[] {
     if (this.#chunks !== null) {
       this.#chunks.push(chunk)
@@ -26,7 +26,10 @@ export class ResponseComparer {
     return this.#markChanged(chunk)
   }
 
-  /** Returns the bytes that still need parsing if this response is a shorter prefix of the previous response. */
+  /**
+   * Returns any bytes that still need parsing. There are such bytes if the response matched the previous one
+   * but ended earlier.
+   */
   end(): readonly Buffer[] {
     return this.#chunks !== null || this.isSame ? [] : this.#markChanged()
   }

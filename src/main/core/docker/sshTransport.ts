@@ -23,7 +23,10 @@ const SESSION_RELEASE_MS = 2000
 export class SshLink {
   readonly #session: SshSession
   readonly #stopListening: Array<() => void> = []
-  /** Closes the channels opened through this handle, because a shared session may outlive it. */
+  /**
+   * Functions that close the channels opened through this object. They are needed because a shared SSH session
+   * may stay open after this object is closed.
+   */
   readonly #cleanups = new Set<() => void>()
   #closed = false
 
@@ -56,7 +59,10 @@ export class SshLink {
     return this.#session.requiresPrompt
   }
 
-  /** True if the session is shared and cannot forward sockets, so its users compete for sshd's 10 MaxSessions. */
+  /**
+   * True if the SSH connection is shared and cannot forward sockets. Its callers then compete for the 10
+   * sessions that sshd allows (MaxSessions).
+   */
   get competesForSessions(): boolean {
     return this.#session.isShared && !this.#session.forwardsSockets
   }

@@ -23,7 +23,7 @@ export interface InitOptions {
   readonly subnetSize?: number | undefined
   readonly autolock?: boolean | undefined
   readonly availability?: Availability | undefined
-  /** Makes a manager that has lost quorum the only manager, keeping its swarm state. */
+  /** Recovers from a lost quorum by making this node the only manager. The swarm state is preserved. */
   readonly forceNewCluster?: boolean | undefined
   /** Labels for the swarm, not the node. */
   readonly labels?: Readonly<Record<string, string>> | undefined
@@ -138,8 +138,8 @@ export async function initSwarm(engine: Engine, options: InitOptions, signal: Ab
 }
 
 /**
- * Joins a swarm, waits until the node is active and returns its ID. A failed join leaves the engine in the
- * `pending` or `error` state, and it must force-leave before it can try again.
+ * Joins a swarm, waits until the node is active and returns the node ID. After a failed join, the engine
+ * stays in the `pending` or `error` state. It must leave the swarm with `force` before it can try again.
  * @throws AppError `swarm.already`, `swarm.tokenRefused`, `timeout`; `docker.unreachable` if no manager responds
  */
 export async function joinSwarm(engine: Engine, options: JoinOptions, signal: AbortSignal): Promise<string> {
@@ -161,7 +161,8 @@ export async function joinSwarm(engine: Engine, options: JoinOptions, signal: Ab
 }
 
 /**
- * Sends POST /swarm/join. Docker responds once it has joined, or after 20 s while it continues in the background.
+ * Sends POST /swarm/join. Docker responds when the node has joined. If joining takes longer than 20 s,
+ * Docker responds anyway and continues in the background.
  * @returns whether the join has completed
  * @throws the same errors as joinSwarm
  */

@@ -19,9 +19,9 @@ const infoRecord = z.object({
 })
 
 /**
- * Connects (within 9 s), reads `GET /info` and disconnects without changing anything. A worker, a locked manager
- * or an engine outside a swarm is reported in `swarm` and is not an error.
- * @throws AppError see openLink; keyboard-interactive prompts cause ssh.secretNeeded
+ * Connects within 9 s, reads `GET /info` and disconnects without changing anything. The test also succeeds
+ * for a worker, a locked manager or an engine outside a swarm. The `swarm` field reports that state.
+ * @throws AppError the same errors as `openLink`. A keyboard-interactive prompt causes `ssh.secretNeeded`.
  */
 export async function testConnection(
   endpoint: Endpoint,

@@ -1,4 +1,5 @@
-// Connects to Docker over TCP, always with TLS. The server is verified; the client certificate is optional.
+// Connects to Docker over TCP, always with TLS. The server is always verified. A client certificate is
+// optional.
 import { readFile } from 'node:fs/promises'
 import { X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'

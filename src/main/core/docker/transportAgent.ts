@@ -71,8 +71,8 @@ export class TransportAgent extends http.Agent {
 
   override createConnection(): Duplex {
     const socket = this.#dial()
-    // Node has no error listener between the end of a response and the socket's return to the pool, so an
-    // abort in that window would be an uncaught exception.
+    // Node removes its error listener when a response ends, and adds one again when the socket returns to the
+    // pool. Without this listener, an abort in between would cause an uncaught exception.
     socket.on('error', () => {})
     // Count upgraded sockets here, because Node stops counting them and would exceed `maxSockets`.
     socket.once('agentRemove', () => this.#trackUpgraded(socket))
@@ -99,14 +99,14 @@ export class TransportAgent extends http.Agent {
     for (const request of this.#activeRequests) request.destroy(reason)
   }
 
-  // Docker closes sockets after five idle minutes. Over SSH that only half-closes the channel.
+  // Docker closes sockets that have been idle for five minutes. An SSH channel is then only half-closed.
   override keepSocketAlive(socket: Duplex): void {
     socket.once('end', destroyThis)
     return super.keepSocketAlive(socket)
   }
 
-  // A Docker restart closes all pooled sockets. Drop the whole pool on the first reset, or each stale socket
-  // would fail another request.
+  // A Docker restart closes all pooled sockets. Drop the whole pool on the first connection reset. Otherwise,
+  // each stale socket would cause another failed request.
   override reuseSocket(socket: Duplex, request: http.ClientRequest): void {
     socket.off('end', destroyThis)
     super.reuseSocket(socket, request)

@@ -1,4 +1,4 @@
-// Waits until a connection is ready, for one-off callers that need either an engine or an error.
+// Waits until a connection is ready, and then returns its engine. Throws if the connection fails.
 import { AppError } from '../../../shared/errors.ts'
 import type { LinkState } from '../../../shared/model/connection.ts'
 import type { Engine } from './engine.ts'

@@ -37,11 +37,15 @@ const CLONE_TIMEOUT_MS = 120_000
 const QUERY_TIMEOUT_MS = 30_000
 
 /**
- * Clones a repository, calls `callback` with the resolved path and a git runner for the clone, and always removes the
- * clone. The clone is shallow unless the ref is an abbreviated commit. A folder that is not a repository is cloned from
- * its current contents. Never prompts for a password: the local SSH agent, keys and credential helpers apply.
- * Errors: `git.missing`, `git.failed` (also for URL schemes that can run programs), `input.invalid` if the path is not
- * in the repository.
+ * Clones a repository into a temporary folder, which is always removed afterward. `callback` receives the
+ * resolved path and a function that runs git in the clone.
+ * The clone is shallow unless the ref is an abbreviated commit. If the source is a plain folder, its current
+ * contents are used.
+ * Git never prompts for a password. It uses the local SSH agent, keys and credential helpers.
+ * Errors:
+ * - `git.missing`
+ * - `git.failed`, which is also thrown for URL schemes that can run programs
+ * - `input.invalid` if the path is not in the repository
  */
 export async function withClone<T>(
   location: GitLocation,
@@ -266,8 +270,10 @@ const parseCommitLog = (output: string): RepositoryCommit[] =>
     })
 
 /**
- * The commits after `commit` that change any of `files` (paths from the root), newest first. Empty if `commit` is not in the
- * branch's recent history, as after a force push. Errors: see `getLatestCommit`.
+ * Returns the commits after `commit` that change any of `files`, newest first. Paths are relative to the
+ * repository root. The result is empty if `commit` is not in the branch's recent history, for example after
+ * a force push.
+ * Errors: see `getLatestCommit`.
  */
 export const commitsSince = (
   commit: string,
@@ -325,7 +331,8 @@ export interface Branches {
 
 /**
  * Errors: see `getLatestCommit`.
- * @param only queries just this branch, which could be missing from a long, truncated list
+ * @param only limits the query to this branch. A long list of branches is truncated and might not include
+ * it.
  */
 export async function listBranches(
   inputUrl: string,
@@ -407,7 +414,7 @@ function getCredentialEnv(url: string, { env, gitLogin }: GitDeps): Record<strin
   }
 }
 
-/** The ssh command that git would use by default, in batch mode because nobody can answer a prompt. */
+/** Returns git's default ssh command with batch mode enabled, because no user is available to answer prompts. */
 async function sshCommand(env: GitDeps['env'], folder: string): Promise<string> {
   const fallback = env['GIT_SSH'] === undefined ? 'ssh' : shellQuote(env['GIT_SSH'])
   const command =
@@ -500,7 +507,10 @@ async function runGit(
   return isTooLong ? stdout.slice(0, stdout.lastIndexOf('\n', MAX_OUTPUT_CHARS) + 1) : stdout
 }
 
-/** Suggests a fix for SSH failures. In a terminal, ssh can show the prompts that batch mode suppresses. */
+/**
+ * Suggests a fix for an SSH failure. Swarmdeck suppresses SSH prompts, but the user can answer them by
+ * running ssh in a terminal.
+ */
 function getSshHint(stderr: string, url: string): { hint?: string } {
   const test = `git ls-remote ${shellQuote(redactUrl(url))}`
   const changed = /Host key for (\S+) has changed/.exec(stderr)?.[1]

@@ -20,7 +20,10 @@ const env = {
   GIT_CONFIG_SYSTEM: join(home, 'gitconfig'),
 }
 
-/** Each entry is a Git mode, a path, and the content or, for a submodule, the commit. Returns the new commit. */
+/**
+ * Each entry is `[mode, path, content]`. For a submodule, the content is its commit hash. Returns the new
+ * commit.
+ */
 function createRepository(folder: string, entries: ReadonlyArray<readonly [string, string, string]>): string {
   mkdirSync(folder)
   const git = (args: string[], input = '') =>

@@ -37,7 +37,10 @@ export class CachedEngine {
     if (current) await this.#drain(current)
   }
 
-  /** Marks the host as unresponsive: reads fail, terminals are notified, other requests wait (EngineLink.setSilent). */
+  /**
+   * Marks the host as unresponsive. Read requests fail, other requests wait, and terminals are notified. See
+   * `EngineLink.setSilent`.
+   */
   setSilent(isSilent: boolean): void {
     for (const link of this.#links()) link.setSilent(isSilent)
   }

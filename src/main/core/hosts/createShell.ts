@@ -29,7 +29,10 @@ export type StartCommand = (
 ) => Promise<RunningCommand>
 
 const MAX_OUTPUT_CHARS = 1024 * 1024
-/** Idle timeout for output after the script exits, in case a background process keeps the stream open. */
+/**
+ * After the script exits, reading stops if no output arrives for this long. A background process could
+ * otherwise keep the stream open.
+ */
 const OUTPUT_GRACE_MS = 3000
 
 /** @param login the user and host for error messages, for example `ops@10.20.0.12` */

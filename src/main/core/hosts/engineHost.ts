@@ -29,7 +29,7 @@ export class EngineHost implements Host {
   readonly #shell: Shell | AppError
   readonly #engine: CachedEngine
   readonly #env: TransportDeps['env']
-  /** Whether the engine runs directly on this computer; null until it has responded. */
+  /** True if the engine runs directly on this computer. Null until the engine has responded. */
   #isNode: boolean | null
   #closed = false
 

@@ -25,17 +25,19 @@ export interface ShellOptions {
   /** The script's stdin, empty by default. A string over 256 KiB is treated as a stream. */
   readonly input?: AsyncIterable<Uint8Array> | string
   /**
-   * Marks a long-running script, such as the metrics reader. Each host has one dedicated slot for these, so they
-   * never block other scripts.
+   * Marks a long-running script, such as the metrics reader. Each host reserves a separate slot for one such
+   * script, so that it never blocks other scripts.
    */
   readonly longRunning?: boolean
   readonly onOutput?: (text: string, from: 'stdout' | 'stderr') => void
 }
 
 /**
- * Runs POSIX sh scripts on a host, regardless of the user's login shell, with LC_ALL=C and the sbin directories
- * in PATH. A script may contain any text. Neither the script nor its input appears in the process list, but the
- * arguments that it passes to other programs do. At most 5 scripts run per host; the rest are queued.
+ * Runs POSIX sh scripts on a host, regardless of the user's login shell. Scripts run with LC_ALL=C and with
+ * the sbin directories in PATH. A script may contain any text.
+ * The script and its input do not appear in the process list. Arguments that the script passes to other
+ * programs do appear there.
+ * At most 5 scripts run on a host at a time. Further scripts are queued.
  *
  * If the signal aborts or the connection drops, the script and all its child processes receive SIGTERM. Use
  * `trap` to clean up and `setsid` for processes that must survive. A script with streamed input is an exception:
@@ -74,7 +76,10 @@ export interface Host {
   /** For display, for example `root@10.20.0.12`. */
   readonly address: string
   readonly overSsh?: true
-  /** Works without Docker and survives reconnects. Errors: `ssh.*`; `host.noShell` for TLS and demo hosts. */
+  /**
+   * Returns a shell that works without Docker and stays valid after a reconnect.
+   * Errors: `ssh.*`. TLS and demo hosts throw `host.noShell`.
+   */
   shell(signal: AbortSignal): Promise<Shell>
   /**
    * Returns a shell that can reach the Docker socket, for clients such as Compose. Unlike `shell`, this also
@@ -89,9 +94,12 @@ export interface Host {
    */
   listen?(port: number, onConnection: (socket: Duplex) => void, signal: AbortSignal): Promise<() => void>
   /**
-   * Demo hosts only. Returns simulated data: `counters` for /proc and cgroups, `past` for the swarm's recorded
-   * metrics, and `network` for node-to-node routes blocked by a firewall. `openPort` unblocks routes to this host.
-   * `firewall` reads or changes the addresses that may reach the swarm ports.
+   * Simulates host features. Only demo hosts have this function.
+   * - `counters` returns the data from /proc and cgroups.
+   * - `past` returns the swarm's recorded metrics.
+   * - `network` returns the routes between nodes that a firewall blocks.
+   * - `openPort` unblocks the routes to this host.
+   * - `firewall` reads or changes the addresses that may reach the swarm ports.
    */
   readonly simulated?: (
     what: 'counters' | 'past' | 'network' | 'openPort' | 'firewall' | `firewall?command=${string}`,
@@ -107,15 +115,25 @@ export interface Host {
    * Errors: `ssh.*`, `port.closed`.
    */
   connect?(address: string, port: number, signal: AbortSignal): Promise<Duplex>
-  /** Logs in again as the same user, with only `auth`, and runs a command. SSH only. Errors: `ssh.*`, `host.noShell`. */
+  /**
+   * Tests `auth` by opening a new SSH connection as the same user and running a command. No other
+   * authentication method is tried. Only SSH hosts have this method.
+   * Errors: `ssh.*`, `host.noShell`.
+   */
   testLogin?(auth: SshAuth, signal: AbortSignal): Promise<void>
-  /** Rejects new work, then closes and resolves once active terminals, transfers and connections have finished. */
+  /**
+   * Rejects new work and waits for active terminals, transfers and connections to finish. Then closes the
+   * host.
+   */
   leave?(): Promise<void>
   /** Closes immediately, interrupting any active work. */
   close(): Promise<void>
 }
 
-/** @param getPrompter called on each connect to get the handler for login prompts, if any */
+/**
+ * @param getPrompter returns the handler for authentication prompts, if any. Called for each connection
+ * attempt.
+ */
 export type OpenHost = (
   endpoint: Endpoint,
   secrets: EndpointSecrets,

@@ -6,8 +6,9 @@ import { SshHost } from './sshHost.ts'
 import { RejectedPasswords } from './sudoPassword.ts'
 
 /**
- * Returns a factory for hosts, which connect lazily. A login that requires a prompt, such as a one-time code,
- * reuses an already authenticated session, or fails with `ssh.secretNeeded` if there is no such session.
+ * Returns a factory for hosts, which connect on first use. If authentication requires user input, such as a
+ * one-time code, the host reuses an authenticated SSH session. Without such a session, it fails with
+ * `ssh.secretNeeded`.
  */
 export function openHost(deps: TransportDeps): OpenHost {
   const rejectedPasswords = new RejectedPasswords()

@@ -8,7 +8,10 @@ export interface RemoteAccess {
   readonly plainTcp: string[]
 }
 
-/** Read-only. `sshd -T` needs root, so other users read the configuration files. Set `R` to run it through sudo. */
+/**
+ * This script changes nothing. `sshd -T` needs root, so for other users the script reads the configuration
+ * files instead. Set the shell variable `R` to run the checks through sudo.
+ */
 export const remoteAccessScript = String.raw`
 {
   if sshd=$($R sshd -T) || sshd=$(cat $(ls /etc/ssh/sshd_config.d/*.conf) /etc/ssh/sshd_config); then

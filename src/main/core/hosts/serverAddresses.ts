@@ -16,7 +16,10 @@ grep '^00000000000000000000000000000000 00 ' /proc/net/ipv6_route | grep -v ' lo
 exit 0
 `
 
-/** Returns the best candidate first, or an empty list if there is no shell. Errors: `ssh.*`, `link.lost`. */
+/**
+ * Returns the server's addresses, with the best one to advertise first. The list is empty if the host has no
+ * shell. Errors: `ssh.*`, `link.lost`.
+ */
 export async function readServerAddresses(host: Pick<Host, 'shell'>, signal: AbortSignal): Promise<string[]> {
   try {
     const shell = await host.shell(signal)

@@ -3,13 +3,19 @@
 import { randomBytes } from 'node:crypto'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 
-/** Describes how to start a script and how to separate its output from that of the user's shell profile. */
+/** Describes how to start a script, and how to tell its output from any output of the user's shell profile. */
 export interface ShellCommand {
   /** Arguments for `/bin/sh`. For portability, none contains a single quote, a newline or a `!` before a letter. */
   readonly args: readonly string[]
-  /** The start of stdin: the sudo password twice (if known), the marker, the script and any text input. */
+  /**
+   * The first data written to stdin. It starts with the sudo password, sent twice, if the password is known.
+   * The marker, the script and any text input follow.
+   */
   readonly preface: string
-  /** The rest of stdin, which is then closed. If null, stdin stays open until the script exits. */
+  /**
+   * The remaining data for stdin. After it is written, stdin is closed. If this is null, stdin stays open
+   * until the script exits.
+   */
   readonly stream: string | AsyncIterable<Uint8Array> | null
   /** Whether a watchdog stops the script when stdin closes. */
   readonly hasWatchdog: boolean
@@ -36,9 +42,10 @@ const buildOuterScript = (asRoot: boolean, hasPassword: boolean): string =>
   ].join('; ')
 
 /**
- * sudo reads the password from stdin one byte at a time. After a wrong password it prompts twice more and would
- * consume the script, so a separate sudo verifies the password first. That sudo is killed as soon as it prompts
- * again, because EOF would count as another failure, and three failures lock the account.
+ * sudo reads the password from stdin one byte at a time. After a wrong password, it would prompt twice more
+ * and read lines of the script as passwords. A separate sudo process therefore verifies the password first.
+ * That process is killed if it prompts again. Closing its stdin would count as another failed attempt, and
+ * three failed attempts lock the account.
  */
 const sudoWithPassword = [
   'sudo -n /bin/sh -c : </dev/null >/dev/null 2>&1 || { (unset p; IFS= read -r p;',
@@ -52,12 +59,14 @@ const sudoWithPassword = [
  * Reads the script line by line so that later input is not consumed. It first skips to the marker, because the
  * password is still unread if sudo did not prompt.
  *
- * In `alone` mode (no input) and `text` mode (input read like the script), stdin then stays open for a watchdog.
- * When stdin closes because the connection dropped or the caller aborted, the watchdog sends SIGTERM to the process
- * group, because sshd would let the script keep running. In `stream` mode, the script reads the rest of stdin.
+ * In `alone` mode, the script has no input. In `text` mode, its input is read line by line too. In both
+ * modes, a watchdog then waits for stdin to close, which means that the connection dropped or the caller
+ * aborted. The watchdog sends SIGTERM to the process group, because sshd would let the script keep running.
+ * In `stream` mode, the script reads the rest of stdin.
  *
- * A shell defers signals while it spawns a child (vfork in dash) and then exits without stopping that child. A
- * SIGHUP 3 s later catches such orphans, so a script that needs longer to clean up must ignore SIGHUP.
+ * A shell that receives SIGTERM while it spawns a child (vfork in dash) exits without stopping that child.
+ * The watchdog sends SIGHUP 3 s later to stop such orphans. A script that needs longer to clean up must
+ * ignore SIGHUP.
  */
 const innerScript = [
   'echo "$1+"; echo "$1+" >&2',

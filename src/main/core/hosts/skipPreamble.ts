@@ -7,7 +7,7 @@ export interface ScriptOutput {
   hasStarted(): boolean
   /** Whether sh ran at all. */
   reachedShell(): boolean
-  /** The output between the start of sh and the start of the script, which comes from sudo. */
+  /** Returns sudo's output, which is everything printed after sh starts and before the script starts. */
   preamble(): string
 }
 

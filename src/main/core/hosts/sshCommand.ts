@@ -62,7 +62,8 @@ export async function startSshCommand(
     status,
     ended,
     kill: () => {
-      // Only a command without a watchdog needs a signal. OpenSSH 7.9+ forwards signals while stdin is open.
+      // If the command has a watchdog, closing stdin stops it. Otherwise, send a signal. OpenSSH 7.9+ forwards
+      // signals while stdin is open.
       if (!hasExited && !command.hasWatchdog) channel.signal('TERM')
       channel.close()
       // Unread data would keep the channel and its session open. An abandoned reader leaves a 'readable'

@@ -30,7 +30,7 @@ const MAX_DIAL_STDIO_SESSIONS = 3
 const SHORT_IDLE_TIMEOUT_MS = 60_000
 /** Reduced session limits, used if this SSH connection also carries the cluster's Docker API traffic. */
 const sharedSessionLimits = { scripts: 3, dialStdio: 1 }
-/** Slots reserved for scripts. Terminals share the limit on concurrent scripts but cannot use these slots. */
+/** Terminals and scripts share one concurrency limit. This many slots are reserved for scripts. */
 const RESERVED_SCRIPT_SLOTS = 2
 /** Grace period for builds, pulls and uploads while the host is not responding. */
 const TRANSFER_GRACE_MS = 60_000
@@ -76,7 +76,8 @@ export class SshHostConnection {
     this.#ssh = ssh
     this.#endpoint = endpoint
     this.#onDrain = onDrain
-    // Stay connected if the login needed a one-time code, so that the user is not prompted again.
+    // Never close an idle connection that required a one-time code, because reconnecting would prompt the user
+    // again.
     this.#idleMs = ssh.requiresPrompt ? Number.POSITIVE_INFINITY : idleMs
     this.#log = deps.log
     this.#onResume = deps.onResume

@@ -77,7 +77,7 @@ export class SudoPassword {
 
   /**
    * @param attempt runs any command as root
-   * @throws AppError `host.rootNeeded`; during the cooldown, the original error is rethrown
+   * @throws AppError `host.rootNeeded`. During the cooldown, the original error is rethrown.
    */
   async verify(attempt: () => Promise<unknown>, signal: AbortSignal): Promise<void> {
     if (this.#password === null || this.#isVerified) return

@@ -52,8 +52,9 @@ export const isNewerVersion = (tag: string, than: string): boolean =>
   findNewerVersions(than, [tag], '').length > 0
 
 /**
- * Returns the tags to offer as upgrades, best first: the newest tag with the same major version or, if there is none,
- * the newest tag of each later major version. Empty if `tag` is not a version.
+ * Returns the tags to offer as upgrades, best first. If the current major version has a newer tag, returns
+ * its newest tag. Otherwise, returns the newest tag of each later major version. The result is empty if
+ * `tag` is not a version.
  */
 export function newestVersions(
   tag: string,

@@ -6,7 +6,10 @@ import { getStreamError } from '../docker/streamFailure.ts'
 import { parseImage } from '../docker/imageReference.ts'
 import type { RegistryAuthProvider } from './credentials.ts'
 
-/** POST /images/create. Reads the whole stream, because Docker reports failures in it. Errors: `image.unresolved`, `link.lost`. */
+/**
+ * Sends POST /images/create. Reads the whole response, because Docker reports failures in the response body.
+ * Errors: `image.unresolved`, `link.lost`.
+ */
 export async function pullImage(
   engine: Engine,
   image: string,

@@ -1,5 +1,5 @@
-// Resolves an image to its digest and platforms through the engine, as the docker CLI does before it creates or updates
-// a service, so that every node runs the same image.
+// Resolves an image to its digest and platforms through the engine, so that every node runs the same image.
+// The Docker CLI does the same before it creates or updates a service.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
@@ -16,9 +16,12 @@ export interface ResolvedImage {
   readonly warning: string | null
   /** True if the registry rejected the saved credentials. Passing them to a service would break its pulls. */
   readonly isLoginRefused?: boolean
-  /** An error message if the image is missing or private. In that case, only nodes that already have it can run it. */
+  /**
+   * An error message if the image is missing or private. Such an image can run only on nodes that have a local
+   * copy.
+   */
   readonly missing?: string
-  /** Set if the lookup failed, in which case automated updates must stop. `reason` is a sentence fragment. */
+  /** Set if the registry lookup failed. Automated updates must then stop. `reason` is a sentence fragment. */
   readonly failure?: { readonly kind: 'unreachable' | 'refused' | 'missing'; readonly reason: string }
 }
 
@@ -72,7 +75,12 @@ export async function resolveImage(
 /** Messages that registries and Docker return for wrong or missing credentials. */
 const AUTH_ERROR_PATTERN =
   /unauthorized|authentication required|access denied|\bdenied:|no basic auth|incorrect username/i
-/** `manifest unknown`, `name unknown: repository name not known to registry`, `docker.io/library/web:9: not found` */
+/**
+ * Matches registry errors such as:
+ * - `manifest unknown`
+ * - `name unknown: repository name not known to registry`
+ * - `docker.io/library/web:9: not found`
+ */
 const NOT_FOUND_PATTERN =
   /manifest unknown|name unknown|manifest for .* not found|no such manifest|not known to registry|:\S+: not found/i
 

@@ -2,7 +2,10 @@ import type { Log } from '../deps.ts'
 
 export interface PeriodicJob {
   readonly intervalMs: number
-  /** Runs are skipped while this returns false. Set it if only one of the processes sharing a data folder may run the job. */
+  /**
+   * The job is skipped while this returns false. Several processes can share a data folder. Set this if only
+   * one of them may run the job.
+   */
   readonly holdsLease?: () => boolean
   readonly log: Log
   /** Logged when a run fails. The job continues. */

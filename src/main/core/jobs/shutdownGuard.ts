@@ -1,4 +1,5 @@
-// Wraps all handlers so that, during shutdown, commands are rejected and streams end before the database closes.
+// Wraps all handlers for a clean shutdown. During shutdown, new commands are rejected. Streams end before
+// the database closes.
 import { setMaxListeners } from 'node:events'
 import type { Contract } from '../../../shared/contract/define.ts'
 import type { CoalescedSource, HandlerContext, Handlers } from '../../../shared/contract/index.ts'

@@ -3,12 +3,18 @@ import { pause } from '../../../shared/util/pause.ts'
 interface Schedule {
   /** The delay between the end of an attempt and the start of the next. */
   readonly intervalMs: number
-  /** Checked after each attempt, so it never interrupts an attempt. With 0, there is exactly one attempt. */
+  /**
+   * The timeout is checked between attempts, so it never interrupts one. A value of 0 allows exactly one
+   * attempt.
+   */
   readonly timeoutMs?: number
   readonly maxAttempts?: number
   /** An abort ends the delay and throws the signal's reason. */
   readonly signal?: AbortSignal
-  /** If true, try once more after an abort, so that the request throws its own error, such as `cancelled`. */
+  /**
+   * If true, one more attempt is made after the signal aborts. The request then throws its own error, such as
+   * `cancelled`.
+   */
   readonly attemptAfterAbort?: boolean
 }
 
@@ -39,7 +45,10 @@ export async function waitUntil<T>(options: WaitOptions<T>): Promise<T> {
   }
 }
 
-/** Retries `work` until it succeeds. Rethrows an error that is not retryable, or the last error once a limit is reached. */
+/**
+ * Retries `work` until it succeeds. An error that is not retryable is rethrown immediately. When a retry
+ * limit is reached, the last error is rethrown.
+ */
 export async function retry<T>(
   work: () => Promise<T>,
   { isRetryable, ...schedule }: Schedule & { readonly isRetryable: (error: unknown) => boolean },

@@ -1,4 +1,5 @@
-// Detects by polling that the computer woke up or came back online. In browser mode, Swarmdeck gets no OS wake events.
+// Detects when the computer wakes up or comes back online. It polls, because Swarmdeck receives no wake
+// events from the OS in browser mode.
 import type { Log } from '../deps.ts'
 import { startPeriodicJob } from './periodicJob.ts'
 
@@ -31,7 +32,10 @@ export class WakeDetector {
     return () => this.#listeners.delete(listener)
   }
 
-  /** Checks now whether the computer has slept. Call before comparing wall-clock times, because polling lags behind. */
+  /**
+   * Checks immediately whether the computer has slept. Call this before comparing wall-clock times, because
+   * the regular poll may not have detected the sleep yet.
+   */
   check(): void {
     const now = Date.now()
     const isOnline = this.#isOnline()

@@ -3,8 +3,8 @@ import { isDeepStrictEqual } from 'node:util'
 import { pause } from '../../../shared/util/pause.ts'
 
 /**
- * Yields immediately and then after each change, at most once per `throttleMs`, until `signal` aborts. Changes that
- * happen while the consumer is busy are coalesced.
+ * Yields once at the start and then after each change, until `signal` aborts. It yields at most once per
+ * `throttleMs`. Changes that happen while the consumer is busy are combined.
  */
 export async function* watchChanges(
   subscribe: (listener: () => void) => () => void,

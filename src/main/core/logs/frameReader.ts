@@ -1,6 +1,8 @@
-// Splits a Docker log response into frames. Frames have an 8-byte header (stream, 0, 0, 0, length), but containers with a
-// TTY send raw lines. Logs are always requested with timestamps, so the first byte identifies the format: an ASCII digit
-// if raw, 0 to 3 if framed. This also works for old tasks of a service whose TTY setting has since changed.
+// Splits a Docker log response into frames. Frames have an 8-byte header (stream, 0, 0, 0, length), but
+// containers with a TTY send raw lines instead.
+// The first byte identifies the format. A frame starts with a byte from 0 to 3. A raw line starts with an
+// ASCII digit, because logs are always requested with timestamps. This works even if the service's TTY
+// setting changed after the task started.
 
 export interface Frame {
   /** `system` frames are messages from Docker itself. */

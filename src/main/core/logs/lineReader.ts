@@ -26,7 +26,10 @@ export type LineOrigin = Pick<Line, 'taskId' | 'serviceId' | 'nodeId'>
 /** Parses the frames of one response, in order. */
 export class LineReader {
   readonly #writer: LineOrigin | null
-  /** Keyed by task and stream. The pieces of a long line share a timestamp, and only the last has a line break. */
+  /**
+   * Incomplete long lines, keyed by task and stream. All pieces of a line have the same timestamp, and only
+   * the last piece ends with a line break.
+   */
   readonly #unfinished = new Map<string, PartialLine>()
   /** A cache, keyed by the raw details string. */
   readonly #writers = new Map<string, LineOrigin>()

@@ -31,8 +31,8 @@ export interface LogContext {
   readonly tasks: readonly Task[]
   readonly nodes: ReadonlyMap<string, SwarmNode>
   /**
-   * Direct connections by node ID. Reading through a manager takes three times as long, and fails for a node that was
-   * recently disconnected.
+   * Direct connections to nodes, by node ID. Reading logs through a manager takes three times as long. It also
+   * fails if the node was recently disconnected.
    */
   readonly nodeEngines?: ReadonlyMap<string, Engine>
   /** Reconnects to the node, if the log target is a node. */

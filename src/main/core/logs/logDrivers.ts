@@ -41,8 +41,9 @@ export const driverOfTask = (raw: unknown): LogDriver | null =>
   taskRecord.safeParse(raw).data?.Spec.LogDriver ?? null
 
 /**
- * Returns the swarm's default log driver (GET /swarm), falling back to the connected engine's default (GET /info). The
- * fallback is null if the tasks run on other nodes, because a manager does not know their defaults.
+ * Returns the swarm's default log driver (GET /swarm). If the swarm has none, uses the default of the
+ * connected engine (GET /info). That default does not apply to tasks on other nodes, so the result is null
+ * for them.
  */
 export async function getDefaultDriver(
   engine: Engine,

@@ -1,6 +1,9 @@
-// Follows live logs with one Docker log stream per service. The streams alone are unreliable: they never end for a
-// finished task, go silent after a node disconnects, and can miss the last lines of a short-lived task. The follower
-// therefore also polls the tasks, and reopens a stream or rereads a task when it detects a gap.
+// Streams live logs, using one Docker log stream per service. Docker's streams have these problems:
+// - They stay open after a task has finished.
+// - They stop delivering lines after a node disconnects.
+// - They can miss the last lines of a short-lived task.
+// This module therefore also polls the tasks. If lines are missing, it reopens the stream or rereads the
+// task's log.
 import { AppError } from '../../../shared/errors.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import type { Engine } from '../docker/engine.ts'
@@ -27,8 +30,8 @@ const SILENCE_THRESHOLD_MS = 30_000
 /** Overlap when a stream is reopened, to allow for clock differences between nodes. Duplicates are dropped. */
 const CLOCK_SKEW_MS = 5_000
 /**
- * Docker finds the last n lines quickly, but scans the whole file to find a timestamp. A stream that reopens after a
- * short gap therefore also sets this `tail`, so that Docker does not read gigabytes.
+ * The `tail` limit for a stream that is reopened after a short gap. Docker finds the last n lines quickly.
+ * With only a timestamp, it would scan the whole log file, which can be gigabytes.
  */
 const RECENT_TAIL_LINES = 20_000
 /** A task is assumed to write at most RECENT_TAIL_LINES in this time. */
@@ -44,7 +47,10 @@ export type EngineProvider = (signal: AbortSignal) => Promise<Engine>
 
 /** The log stream of one service, task or container. */
 interface FollowedStream extends Pick<LogRequest, 'kind' | 'id' | 'writer'> {
-  /** The time of the newest line, or the start time before any line arrives, in epoch milliseconds. */
+  /**
+   * The timestamp of the newest line, in epoch milliseconds. Until the first line arrives, this is the start
+   * time.
+   */
   newest: number
   /** When the stream was last known to be up to date, in epoch milliseconds on the local clock. */
   completeAt: number
@@ -54,7 +60,10 @@ interface FollowedStream extends Pick<LogRequest, 'kind' | 'id' | 'writer'> {
 
 export class LogFollower {
   readonly #getEngine: EngineProvider
-  /** Set when viewing one node's logs, if they are streamed directly from that node instead of through a manager. */
+  /**
+   * Provides a direct connection to the node whose logs are shown. Null if the logs are read through a
+   * manager.
+   */
   readonly #getNodeEngine: EngineProvider | null
   readonly #target: LogTarget
   readonly #seen: SeenLines
@@ -359,7 +368,10 @@ export class LogFollower {
     }
   }
 
-  /** Fetches the last line of each quiet task, to detect nodes that lost their log subscription. */
+  /**
+   * Fetches the last line of each task that has sent no logs recently. This detects nodes that have stopped
+   * streaming their logs.
+   */
   async #checkSilentTasks(engine: Engine, context: LogContext, signal: AbortSignal): Promise<void> {
     // Container logs do not use Swarm log subscriptions.
     if (this.#getNodeEngine !== null) return

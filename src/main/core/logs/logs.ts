@@ -20,11 +20,13 @@ const BATCH_LINES = 500
 const DIRECT_READ_THRESHOLD_LINES = 5_000
 
 /**
- * Yields lines, notes about gaps, and `live` once the history is complete. A slow consumer applies backpressure, so no
- * lines are dropped. Ends after the history if `follow` is false, and otherwise when the target task finishes.
+ * Yields log lines and notes about gaps. Yields `live` once the history is complete. A slow consumer applies
+ * backpressure, so no lines are dropped.
+ * If `follow` is false, the stream ends after the history. Otherwise, it ends when the target task finishes.
  * Uses GET /services/ID/logs and /tasks/ID/logs.
- * @param getEngine called again after a lost connection, so that following survives reconnects
- * @param getNodeEngine used for node logs and long tails. If it fails, the logs are read through the manager.
+ * @param getEngine called again after a lost connection, so that live logs resume after a reconnect
+ * @param getNodeEngine connects directly to a node, to read its logs or a large number of lines. If that
+ * fails, the logs are read through the manager.
  * @throws AppError `engine.notFound`; `link.lost` while reading the history
  */
 export async function* readLogs(
@@ -118,7 +120,7 @@ async function connectToNodes(
 
 /**
  * Finds services whose log driver prevents reading.
- * @param isEmpty true if no lines were read; the default driver is then checked too
+ * @param isEmpty true if no lines were read. The default log driver is then checked too.
  */
 async function findUnreadable(
   engine: Engine,

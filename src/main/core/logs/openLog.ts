@@ -22,7 +22,8 @@ export interface LogRequest {
 }
 
 /**
- * Yields batches of lines and returns the count that `tail` uses (`LineReader.pieces`). Applies backpressure.
+ * Yields batches of lines, with backpressure. Returns the number of line fragments read
+ * (`LineReader.pieces`), which is the unit of Docker's `tail` option.
  * @throws AppError `engine.notFound`, `link.lost`, and others. Reading can also throw `timeout` if the stream is idle, or
  * `engine.failed` with Docker's message.
  */

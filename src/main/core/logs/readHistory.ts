@@ -112,7 +112,7 @@ async function* readAndSort(
   return isTruncated
 }
 
-/** May return fewer than `tail` lines, because Docker counts each piece of a long line. */
+/** May return fewer than `tail` lines, because Docker splits long lines and counts each piece as a line. */
 async function readTail(
   engine: Engine,
   task: Task,
@@ -128,7 +128,8 @@ async function readTail(
   let next = await batches.next()
   for (; next.done !== true; next = await batches.next()) for (const line of next.value) lines.push(line)
   if (failures.length > 0 && context.getTargetEngine && findNodeEngine(context, task) === null) {
-    // Try the node directly. After an outage, that works much sooner than reading through a manager.
+    // Connect to the node directly. After an outage, a direct connection recovers much sooner than log access
+    // through a manager.
     const limit = AbortSignal.any([signal, AbortSignal.timeout(RECONNECT_TIMEOUT_MS)])
     const nodeEngine = await context.getTargetEngine(limit).catch(() => null)
     if (nodeEngine !== null && task.nodeId !== null) {
@@ -195,7 +196,10 @@ export const simplifyManagerError = (message: string): string =>
     ? 'the manager has lost its connection to that node'
     : message.replace(/^.*(?:desc = |following reasons: )/s, '')
 
-/** Returns null if Docker has since removed the task. Rethrows errors that must end the whole read. */
+/**
+ * Explains why a task's logs could not be read. Returns null if Docker has removed the task. Rethrows errors
+ * that must abort reading for all tasks.
+ */
 export function describeReadFailure(error: unknown, node: string, isDirect = false): string | null {
   if (!(error instanceof AppError)) throw error
   // Only the connection to this node was lost.

@@ -49,7 +49,10 @@ export class ReorderBuffer {
     this.#filled.wake()
   }
 
-  /** Returns the next lines in order. The result may be empty after `wake`, and is null once closed and drained. */
+  /**
+   * Returns the next lines in order. The list may be empty after a call to `wake`. Returns null once the
+   * buffer is closed and empty.
+   */
   async take(signal: AbortSignal): Promise<Line[] | null> {
     const [oldest] = this.#lines
     if (oldest === undefined) {
@@ -89,7 +92,10 @@ export class ReorderBuffer {
   }
 }
 
-/** Splits off the lines whose reorder delay has passed, plus any lines with earlier timestamps, and sorts them. */
+/**
+ * Extracts and sorts the lines that are ready to send. A line is ready when its reorder delay has passed.
+ * All lines with earlier timestamps are then ready too.
+ */
 export function splitReady(
   lines: readonly BufferedLine[],
   before: number,

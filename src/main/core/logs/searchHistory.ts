@@ -118,8 +118,9 @@ async function searchNode(
 }
 
 /**
- * `docker logs` writes a container's stderr to its own stderr. Each match starts with the container's index and the
- * stream: `0 o 2026-01-31T10:00:00.123456789Z text`.
+ * Builds the search script. It searches both output streams, because `docker logs` keeps stdout and stderr
+ * separate. Each match starts with the container's index and the stream:
+ * `0 o 2026-01-31T10:00:00.123456789Z text`
  */
 export function searchScript(
   containers: readonly string[],

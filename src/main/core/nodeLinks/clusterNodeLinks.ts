@@ -47,7 +47,10 @@ const FAILOVER_TIMEOUT_MS = 25_000
 const MEMBERSHIP_CHECK_TIMEOUT_MS = 1_500
 const MAX_CONCURRENT_NODES = 12
 const BACKGROUND_TEST_TIMEOUT_MS = 60_000
-/** A booting server drops SSH logins without rejecting the credentials. Such logins are retried after this delay. */
+/**
+ * A booting server drops SSH connections without rejecting the credentials. Swarmdeck retries after this
+ * delay.
+ */
 const INCONCLUSIVE_AUTH_RETRY_MS = 60_000
 
 type Failed = Extract<NodeLinkState, { state: 'failed' }>
@@ -108,8 +111,8 @@ export class ClusterNodeLinks {
   }
 
   /**
-   * Applies changes to the cluster state, the endpoint or the manual-disconnect flag. State is updated
-   * synchronously; the promise resolves once obsolete connections are closed.
+   * Updates the node connections after the cluster state or endpoint changes, or the user disconnects or
+   * reconnects. State is updated synchronously. The promise resolves once obsolete connections are closed.
    */
   async sync(): Promise<void> {
     const closing: Array<Promise<void>> = []
@@ -196,8 +199,8 @@ export class ClusterNodeLinks {
   }
 
   /**
-   * Checks that Docker responds on the route that last reached this manager. Returns null if there is no such
-   * route. Skips the node identity check, which takes 20 s without a leader.
+   * Checks that Docker responds on the last working route to this manager. Returns null if no route has worked
+   * before. The node ID is not verified, because that takes 20 s if the swarm has no leader.
    */
   async #tryKnownRoute(row: LinkRow, signal: AbortSignal): Promise<RouteCandidate | null> {
     const way = (await this.#routes.getCandidates(row)).find(
@@ -229,7 +232,7 @@ export class ClusterNodeLinks {
     return way
   }
 
-  /** Returns the hostname of the node at the saved address, or null if it has never been seen. */
+  /** Returns the hostname of the node at the connection's saved address. Returns null if that node is unknown. */
   savedName(): string | null {
     const saved = this.#savedNode()
     return (saved !== null && this.#known.find(saved)?.hostname) || null
@@ -279,7 +282,8 @@ export class ClusterNodeLinks {
       return (
         state === undefined ||
         state.state === 'untested' ||
-        // Retry logins that needed a prompt, because the cluster connection may now have an SSH session to reuse.
+        // Retry nodes that required an authentication prompt. They may now be able to reuse the SSH session of the
+        // cluster connection.
         (state.state === 'failed' && state.error.code !== 'ssh.authFailed')
       )
     }

@@ -7,7 +7,7 @@ export function connectNodes(
   clusters: Pick<LinkedClusters, 'all' | 'snapshot' | 'onChange'>,
   links: Pick<AllNodeLinks, 'connectAll'>,
 ): () => void {
-  /** When each cluster last connected. Ensures that its nodes are connected only once per reconnect. */
+  /** The time at which each cluster last connected. It is used to connect to the nodes only once per reconnect. */
   const lastHandledSince = new Map<string, string>()
   return clusters.onChange(() => {
     for (const { id } of clusters.all()) {

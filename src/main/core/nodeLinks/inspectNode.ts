@@ -13,7 +13,7 @@ export interface NodeFacts {
   readonly root: 'root' | 'sudo' | 'none'
 }
 
-/** `shellOnly` means that commands work but Docker is not responding; `error` gives the reason. */
+/** `shellOnly` means that shell commands work but Docker is not responding. `error` gives the reason. */
 export type NodeInspection =
   | { readonly kind: 'node'; readonly facts: NodeFacts }
   | { readonly kind: 'shellOnly'; readonly error: AppError }

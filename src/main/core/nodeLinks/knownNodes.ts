@@ -5,7 +5,7 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { NodeRoute } from '../../../shared/model/nodeLink.ts'
 import type { LinkRow, NodeLinkTable } from './nodeLinkTable.ts'
 
-/** Grace period for a node registered during setup to appear in the node list. */
+/** How long a node that was added during setup may take to appear in the swarm's node list. */
 const NEW_NODE_GRACE_MS = 60_000
 
 export class KnownNodes {

@@ -186,7 +186,10 @@ export class NodeConnection {
     }
   }
 
-  /** Closes the connection once it is idle, so that one failed request does not interrupt other work. */
+  /**
+   * Waits until the connection is idle before closing it, so that one failed request does not interrupt other
+   * work.
+   */
   #drain(reached: ReachedNode): void {
     this.#connection.invalidate(reached)
     this.#draining.add(reached)

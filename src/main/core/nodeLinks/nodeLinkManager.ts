@@ -58,8 +58,8 @@ export class AllNodeLinks implements NodeLinks {
   }
 
   /**
-   * Returns the first fallback manager that responds, or null if none is known. Rejected credentials are not
-   * retried. Throws `NoFallbackManagerError` if all of them fail.
+   * Returns the first fallback manager that responds. Returns null if no fallback manager is known, and throws
+   * `NoFallbackManagerError` if none responds. Rejected credentials are not retried.
    */
   async otherManager(connectionId: string, signal: AbortSignal): Promise<FallbackManager | null> {
     return this.#getLinks(connectionId).otherManager(signal)
@@ -70,12 +70,15 @@ export class AllNodeLinks implements NodeLinks {
     this.#runInBackground(this.#getLinks(connectionId).verifyManagerRoutes())
   }
 
-  /** Whether the other managers could form a quorum if the manager at the saved address is down. */
+  /** Returns true if the swarm could keep its quorum without the manager at the connection's saved address. */
   couldLead(connectionId: string): boolean {
     return this.#getLinks(connectionId).otherManagers().length >= 2
   }
 
-  /** Returns the hostname of the manager at the saved address, or null if it has never been seen. */
+  /**
+   * Returns the hostname of the manager at the connection's saved address. Returns null if that manager is
+   * unknown.
+   */
   savedName(connectionId: string): string | null {
     return this.#getLinks(connectionId).savedName()
   }

@@ -97,7 +97,7 @@ export function nodeLinkTable(database: DatabaseSync): NodeLinkTable {
 
 function readRow(value: unknown): LinkRow {
   const each = row.parse(value)
-  // Keep the node even if a newer release stored an endpoint that this one cannot parse.
+  // Keep the node even if its endpoint cannot be parsed. A newer Swarmdeck release may have stored it.
   const own = each.own === null ? null : endpoint.safeParse(JSON.parse(each.own))
   return {
     nodeId: each.node_id,

@@ -43,20 +43,25 @@ export class NoFallbackManagerError extends Error {
 
 export interface NodeLinks {
   /**
-   * Returns a node's host through the last working route, or else the first route that works. Verifies the node ID
-   * (GET /info, Swarm.NodeID). If Docker is not responding, the check is skipped for a route that has worked
-   * before, and only `shell` is available. The host is shared, so the caller must not close it.
+   * Returns a node's host. Tries the last working route first, and then the other routes. The host is shared,
+   * so the caller must not close it.
+   * The node ID is verified with GET /info (Swarm.NodeID). If Docker is not responding, a route that has
+   * worked before is accepted without verification. Only `shell` is available in that case.
    * Errors: `nodeLink.none`, `nodeLink.otherMachine`, `ssh.*`, `docker.*`, `engine.notFound` for an unknown node.
    */
   host(connectionId: string, nodeId: string, signal: AbortSignal): Promise<Host>
   /**
-   * Like `host`, for background work. If the node rejected the credentials earlier, rethrows that `ssh.authFailed`
-   * until the user retries manually, because servers block clients after repeated failures.
+   * Like `host`, but for background work. It does not retry rejected credentials, because servers block
+   * clients after repeated failures. Instead, it rethrows the earlier `ssh.authFailed` until the user retries
+   * manually.
    */
   hostUnlessRefused(connectionId: string, nodeId: string, signal: AbortSignal): Promise<Host>
   /** Returns the host of the cluster connection, whether or not it is in a swarm. */
   connectedHost(connectionId: string, signal: AbortSignal): Promise<Host>
-  /** Yields all node connections now and after each change, without testing them, until `signal` aborts. */
+  /**
+   * Yields the list of node connections immediately and after each change, until `signal` aborts. It does not
+   * test the connections.
+   */
   watch(connectionId: string, signal: AbortSignal): AsyncIterable<NodeLink[]>
   /**
    * Tests the routes to one node, or to all nodes concurrently. Failures are returned, not thrown.
@@ -81,7 +86,7 @@ export interface NodeLinks {
     node: KnownNode,
     custom: { readonly endpoint: Endpoint; readonly secrets: EndpointSecrets },
   ): Promise<void>
-  /** Returns the last known nodes, from the database if there is no live cluster state. */
+  /** Returns the last known nodes. They are read from the database if there is no live cluster state. */
   known(connectionId: string): readonly KnownNode[]
   /** Retests nodes that failed with an unknown host key. Call it after the user trusts a key. */
   retryUntrusted(): void

@@ -48,7 +48,10 @@ export interface ReachNodeDeps {
   /** Whether a candidate has reached the node before. */
   readonly isVerified: (candidate: RouteCandidate) => boolean
   readonly onStep: (step: string) => void
-  /** True if the user has seen a login prompt. No more routes are then tried in parallel. */
+  /**
+   * Returns true once an authentication prompt has been shown. From then on, no other routes are tried in
+   * parallel.
+   */
   readonly hasPrompted: () => boolean
 }
 
@@ -58,7 +61,7 @@ interface Failure {
 }
 
 /**
- * Returns the first route that works. If a route is slow, it races against the next ones.
+ * Returns the first route that works. If a route is slow, the next routes are tried in parallel.
  * @throws AppError the most informative failure (`details.tried` lists all of them), or the signal's reason
  */
 export async function reachNode(

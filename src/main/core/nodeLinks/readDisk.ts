@@ -73,7 +73,7 @@ function summarizeCategory(kind: DiskCategory['kind'], all: readonly SizedItem[]
   }
 }
 
-/** Measures each container's directory, in which only the logs have a significant size. */
+/** Estimates log sizes from the size of each container's directory. The other files in it are negligible. */
 async function readLogSizes(
   host: Host,
   names: ReadonlyMap<string, string>,

@@ -99,7 +99,10 @@ function parseSimulatedFacts(response: unknown): ShellFacts {
   return { kernel: null, ipvs: null, uptimeSeconds: Math.floor(uptimeSeconds), disk, clockOffsetMs: null }
 }
 
-/** Checks whether IPVS is loaded, loadable or built in, then tries the kernel config. Prints nothing if unknown. */
+/**
+ * Checks whether the IPVS kernel module is loaded, loadable or built in. Falls back to reading the kernel
+ * config. Prints nothing if the result is unknown.
+ */
 const ipvsCheckScript = `release=$(uname -r); deps=/lib/modules/$release/modules.dep
 conf() { { gzip -dc /proc/config.gz || cat "/boot/config-$release"; } 2>/dev/null | grep 'CONFIG_IP_VS[ =]'; }
 if [ -d /sys/module/ip_vs ]; then echo ipvs:yes

@@ -18,7 +18,7 @@ export interface ConnectionRoute {
   readonly jumps: readonly SshHop[]
   /** Key files that the SSH config lists for this host. The other nodes may accept them too. */
   readonly keyFiles: readonly string[]
-  /** The local OS user, which a local connection uses to log in to the other nodes. */
+  /** The local OS user name. If the cluster connection is local, this name is used for SSH to the other nodes. */
   readonly user: string
   /** During a failover, this manager replaces the saved manager as the jump host. */
   readonly fallbackManager?: Omit<RouteCandidate, 'way'> | null
@@ -161,12 +161,15 @@ const isUsable = (address: string): boolean =>
   address !== '::1' &&
   !address.startsWith('127.')
 
-/** Candidates with the same key use the same hosts and ports, so if one is unreachable, all are. */
+/**
+ * Identifies a route by its hosts and ports. If one candidate is unreachable, so are all others with this
+ * key.
+ */
 export const getRouteKey = ({ endpoint }: RouteCandidate): string =>
   endpoint.kind === 'ssh'
     ? [...endpoint.jump, endpoint].map(({ host, port }) => `${host} ${port}`).join('>')
     : JSON.stringify(endpoint)
 
-/** Candidates with the same key use the same credentials, so if one is rejected, all are. */
+/** Identifies a route's credentials. If one candidate is rejected, so are all others with this key. */
 export const getLoginKey = ({ endpoint }: RouteCandidate): string =>
   endpoint.kind === 'ssh' ? `${hopName(endpoint)} ${JSON.stringify(endpoint.auth)}` : JSON.stringify(endpoint)

@@ -29,7 +29,7 @@ const defaultIntervals = {
   signersMs: 5_000,
   /** The delay before retrying a node whose certificate could not be read. */
   failedMs: 60_000,
-  /** How often a certificate is reread, to catch routine renewals, which do not change the issuer. */
+  /** How often each certificate is reread. This detects routine renewals, which do not change the issuer. */
   readMs: 3_600_000,
 }
 const MAX_CONCURRENT_READS = 12
@@ -48,9 +48,11 @@ type ReadResult = Pick<NodeCertificate, 'from' | 'until' | 'error'>
 const pendingResult: ReadResult = { from: null, until: null, error: null }
 
 /**
- * Yields all nodes after each change until `signal` aborts. Polls GET /nodes and GET /swarm, and reads each
- * certificate over the node's connection. A certificate is reread when its issuer changes, every minute after a
- * failure, and otherwise every hour. Unreachable nodes have an `error`; pending nodes have only null values.
+ * Yields all nodes after each change, until `signal` aborts. Polls GET /nodes and GET /swarm, and reads each
+ * certificate directly from its node.
+ * A certificate is reread every hour, and whenever its issuer changes. A failed read is retried every
+ * minute.
+ * Unreachable nodes have an `error`. Nodes that have not been read yet have only null values.
  * @throws AppError if the manager cannot list the nodes
  */
 export async function* watchCertificates(
@@ -65,7 +67,7 @@ export async function* watchCertificates(
   const slots = new Semaphore(MAX_CONCURRENT_READS)
   const intervals = { ...defaultIntervals, ...parts.intervals }
   const reads = new Map<string, { readonly issuer: string; readonly dueAt: number }>()
-  /** Nodes that were not ready in the last poll. They are read as soon as they recover. */
+  /** The nodes that were not ready in the last poll. Their certificates are read as soon as the nodes recover. */
   const notReady = new Set<string>()
   const results = new Map<string, ReadResult>()
   const changed = new WakeableTimer()

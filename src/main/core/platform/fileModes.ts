@@ -1,4 +1,5 @@
-// Permission bits of local files. Windows has none: Node reports 666 for every file and folder, or 444 if it is read-only.
+// Helpers for the permission bits of local files. Windows has no permission bits. There, Node reports 444
+// for read-only files and folders, and 666 for all others.
 
 /** The mode of a local file or folder in an archive. On Windows, everything is executable, as with `docker build`. */
 export const archiveMode = (statMode: number, platform = process.platform): number =>

@@ -2,7 +2,10 @@
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 
-/** By default, V8 lets garbage grow to three times the live heap before it collects, and keeps that memory. */
+/**
+ * Limits heap growth. By default, V8 lets garbage grow to three times the live heap before it collects. It
+ * does not release that memory afterward.
+ */
 const NORMAL_GROWTH_PERCENT = 30
 /** Buffers count toward the heap limit, so allow more growth while streaming. */
 const STREAMING_GROWTH_PERCENT = 300

@@ -13,8 +13,9 @@ interface LoginShellOptions extends Pick<ProcessOptions, 'env'> {
 }
 
 /**
- * Returns the variables to merge into `process.env`: PATH, SSH_AUTH_SOCK and DOCKER_*. The result is empty on other
- * systems and when started from a terminal. Never rejects: if the shell fails, PATH still gets the usual install folders.
+ * Returns the variables to merge into `process.env`: PATH, SSH_AUTH_SOCK and DOCKER_*. The result is empty
+ * unless the app was started on macOS without a terminal.
+ * This function never rejects. If the shell fails, the usual install folders are still added to PATH.
  */
 export async function loginShellEnvironment(options: LoginShellOptions): Promise<Record<string, string>> {
   const { platform, env } = options
@@ -28,7 +29,8 @@ export async function loginShellEnvironment(options: LoginShellOptions): Promise
     '/usr/local/bin',
     posix.join(env['HOME'] ?? '', '.docker/bin'),
   ]
-  // Relative PATH entries such as `.` are dropped: inside a cloned repository, they would find that repository's programs.
+  // Drop relative PATH entries such as `.`. They would let a cloned repository supply the programs that
+  // Swarmdeck runs.
   return { ...variables, PATH: [...new Set(folders.filter((folder) => posix.isAbsolute(folder)))].join(':') }
 }
 
@@ -52,7 +54,7 @@ function readShellVariables(options: LoginShellOptions): Promise<Record<string, 
       stopProcessTree(child, options, 'SIGKILL')
       finish({})
     }, options.timeoutMs ?? SHELL_TIMEOUT_MS)
-    // This does not wait for the output to close: a program that the profile started may keep it open.
+    // Do not wait for stdout to close. A program started by the shell profile may keep it open.
     child.stdout.setEncoding('utf8').on('data', (text: string) => {
       output = (output + text).slice(-MAX_OUTPUT_CHARS)
       const end = output.indexOf(marker + marker)

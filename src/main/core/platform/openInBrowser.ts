@@ -1,5 +1,5 @@
-// Opens a URL in the user's browser. The URL contains a token, and other accounts can read command lines, so the browser
-// is given a private file that redirects to the URL.
+// Opens a URL in the user's browser. The URL contains a token, so it must not appear on a command line,
+// which other accounts can read. Instead, the browser opens a private file that redirects to the URL.
 import { spawn } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -32,8 +32,10 @@ interface LocalSystem {
 }
 
 /**
- * Returns an ssh command that forwards the port of `address` to a remote user's computer, or null for a local user.
- * A user counts as remote in an SSH session, or if there is no display, because `sudo` and `tmux` hide SSH sessions.
+ * Returns an ssh command that forwards the port of `address` to a remote user's computer. Returns null if
+ * the user is local.
+ * The user counts as remote in an SSH session. `sudo` and `tmux` hide SSH sessions, so the user also counts
+ * as remote if there is no display.
  */
 export function forwardCommand(address: URL, { user, platform, env, name }: LocalSystem): string | null {
   const [, , server = name, sshPort = '22'] = (env.SSH_CONNECTION ?? '').split(' ')

@@ -12,8 +12,10 @@ export interface PrivateFileSpec {
 }
 
 /**
- * Reads `path`, creating it with mode 600 if it is missing. Without `path`, reads the systemd credential, or returns null
- * if there is none. Error messages are meant for the user.
+ * Reads the file at `path`. A missing file is created with mode 600.
+ * If no `path` is given, reads the systemd credential instead. Returns null if that credential does not
+ * exist.
+ * Error messages are meant to be shown to the user.
  */
 export function readPrivateFile(
   { option, credential, generate }: PrivateFileSpec,

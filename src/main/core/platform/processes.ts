@@ -78,7 +78,10 @@ export function planSpawn(command: Command, options: ProcessOptions, exists = is
   return planSpawn({ shell: words.join(' ') }, options)
 }
 
-/** The process has no console window and no terminal to prompt on. Stop it with `stopProcessTree`. */
+/**
+ * Starts a process without a console window or a terminal, so it cannot prompt the user. Stop it with
+ * `stopProcessTree`.
+ */
 export function startProcess(command: Command, options: ProcessOptions): ChildProcessWithoutNullStreams {
   const { file, args, windowsVerbatimArguments } = planSpawn(command, options)
   const child = spawn(file, args, {
@@ -94,7 +97,10 @@ export function startProcess(command: Command, options: ProcessOptions): ChildPr
   return child
 }
 
-/** Stops a process from `startProcess` and its descendants. On Windows, they are always force-killed. */
+/**
+ * Stops a process that `startProcess` started, along with its descendants. On Windows, they are always
+ * force-killed.
+ */
 export function stopProcessTree(
   child: ChildProcess,
   options: ProcessOptions,
@@ -138,7 +144,7 @@ const MAX_STDOUT_CHARS = 32 * 2 ** 20
 const MAX_STDERR_CHARS = 4000
 const FORCE_STOP_AFTER_MS = 1000
 
-/** Runs a command until it exits. Rejects only if it cannot be started; see `isProgramMissing`. */
+/** Runs a command until it exits. Rejects only if the command cannot be started. See `isProgramMissing`. */
 export function runProcess(command: Command, options: RunOptions): Promise<ProcessResult> {
   return new Promise((resolve, reject) => {
     const child = startProcess(command, options)

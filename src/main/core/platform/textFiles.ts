@@ -4,7 +4,10 @@ import { decodeUtf16 } from '../../../shared/text/utf16.ts'
 
 export const normalizeLineEndings = (text: string): string => text.replaceAll(/\r\n?/g, '\n')
 
-/** Accepts UTF-8, and UTF-16 as Windows PowerShell writes it. The result has LF line endings and no byte order mark. */
+/**
+ * Decodes UTF-8 or UTF-16, which Windows PowerShell writes. The result has LF line endings and no byte order
+ * mark.
+ */
 export const decodeTextFile = (bytes: Uint8Array): string =>
   normalizeLineEndings(decodeUtf16(bytes) ?? new TextDecoder().decode(bytes))
 

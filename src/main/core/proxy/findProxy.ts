@@ -68,7 +68,8 @@ export async function findProxy(
     return {
       ...found,
       network: found.network || (attached?.name ?? ''),
-      // Always add an HTTP route. Traefik's HTTPS redirect overrides it, so toggling the redirect needs no app updates.
+      // Always add an HTTP route. If Traefik redirects to HTTPS, the redirect overrides this route. The redirect
+      // can therefore be turned on or off without updating any apps.
       plainEntryPoint: isManaged ? 'web' : null,
     }
   }

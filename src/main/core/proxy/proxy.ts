@@ -19,14 +19,20 @@ export interface Proxy {
   readonly entryPoint: string
   /** An additional HTTP entry point. Null if Swarmdeck does not manage this Traefik. */
   readonly plainEntryPoint: string | null
-  /** The certificate resolver. Empty if there is none, and null if there is no HTTPS entry point. */
+  /**
+   * The name of the certificate resolver. Empty if no resolver is configured. Null if Traefik has no HTTPS
+   * entry point.
+   */
   readonly certificates: string | null
   /** Traefik ignores services without these labels. */
   readonly constraints: Readonly<Record<string, string>>
   readonly retries: RetryMode
 }
 
-/** What Traefik retries: failed connections only (`untaken`), or interrupted requests too (`unanswered`). */
+/**
+ * With `untaken`, Traefik retries only failed connections. With `unanswered`, it also retries interrupted
+ * requests.
+ */
 export type RetryMode = 'untaken' | 'unanswered' | 'none'
 
 /** Traefik 3.7.0 added retries for interrupted requests, which broke WebSockets until 3.7.8. */
@@ -38,7 +44,10 @@ export function getRetryMode(image: string): RetryMode {
   return major > 3 || (major === 3 && (minor > 7 || (minor === 7 && patch >= 8))) ? 'unanswered' : 'untaken'
 }
 
-/** The labels that an expression such as ``Label(`traefik.constraint-label`, `public`)`` requires. */
+/**
+ * Returns the labels required by a Traefik constraint expression, such as
+ * ``Label(`traefik.constraint-label`, `public`)``.
+ */
 function parseConstraints(expression: string): Record<string, string> {
   // Use the first alternative of an `||` expression, since only one has to match.
   const [first = ''] = expression.split('||')

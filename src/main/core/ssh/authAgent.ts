@@ -26,8 +26,8 @@ const windowsPipe = '\\\\.\\pipe\\openssh-ssh-agent'
 
 /**
  * Requests the agent's keys, with a 2 s timeout.
- * @param identityAgent a socket path, null for no agent, or `DEFAULT_AGENT` (SSH_AUTH_SOCK; on Windows, followed
- * by the OpenSSH pipe and Pageant)
+ * @param identityAgent a socket path, `DEFAULT_AGENT`, or null for no agent. `DEFAULT_AGENT` uses
+ * SSH_AUTH_SOCK. On Windows, it then tries the OpenSSH pipe and Pageant.
  */
 export async function findAgent(
   identityAgent: string | null,
@@ -57,7 +57,10 @@ function parseListedKey(key: ListedKey): ParsedKey[] {
   return read instanceof Error ? [] : [read]
 }
 
-/** Splits key files into the keys that the agent holds, in file order, and the remaining files. */
+/**
+ * Matches key files against the SSH agent. Returns the matching agent keys in file order, and the files that
+ * have no match.
+ */
 export async function matchAgentKeys(
   files: readonly string[],
   found: FoundAgent | NoAgent,
@@ -72,7 +75,10 @@ export async function matchAgentKeys(
   return { held: [...new Set(held.values())], others: files.filter((each) => !held.has(each)) }
 }
 
-/** Wraps one SSH agent key and records whether it was used for signing, which means that the server accepted it. */
+/**
+ * Wraps one SSH agent key and records whether it was used for signing. A key is used for signing only after
+ * the server has accepted it.
+ */
 export class AgentKey extends ssh2.BaseAgent<ParsedKey> {
   readonly #agent: BaseAgent
   readonly #key: ParsedKey

@@ -4,7 +4,10 @@ import type { Channel } from './hopClient.ts'
 
 const MAX_STDERR_CHARS = 4096
 
-/** A remote command exited without output, as `docker system dial-stdio` does if it cannot reach Docker. */
+/**
+ * Thrown if a remote command exits without output. `docker system dial-stdio` does this if it cannot reach
+ * Docker.
+ */
 export class CommandEnded extends Error {
   readonly exitCode: number | null
   readonly stderr: string

@@ -1,4 +1,5 @@
-// sshd accepts a login whose password has expired, even with a key, but then refuses commands and forwarding.
+// If an account's password has expired, sshd still authenticates the user, but refuses commands and
+// forwarding. This also applies to key authentication.
 import { AppError } from '../../../shared/errors.ts'
 
 export const isPasswordExpired = (stderr: string): boolean =>

@@ -58,9 +58,12 @@ export interface HostKeyTarget {
 }
 
 /**
- * Reads the user's, the system's and Swarmdeck's known_hosts files for one host. Missing files count as empty.
- * @param otherPins fingerprints accepted for this host by other connections. They can confirm a key but never reject it.
- * @param files the known_hosts files configured for this host. If set, a mismatch in the default files is ignored.
+ * Reads the entries for one host from the user, system and Swarmdeck known_hosts files. Missing files count
+ * as empty.
+ * @param otherPins the fingerprints that other connections have pinned for this host. A match makes a key
+ * trusted, and a mismatch is ignored.
+ * @param files the known_hosts files configured for this host. If set, a mismatch in the default files is
+ * ignored.
  */
 export async function readHostKeyRecord(
   target: HostKeyTarget,
@@ -116,8 +119,9 @@ export function buildHostKeyRecord(
 }
 
 /**
- * Returns null if the server's key is trusted, and an error otherwise. A pinned fingerprint confirms an unknown
- * key but never overrides known_hosts. A key that differs from the pin counts as changed.
+ * Returns null if the server's key is trusted, and an error otherwise. A key that is not in known_hosts is
+ * trusted if it matches the pinned fingerprint. The pin never overrides known_hosts. A key that differs from
+ * the pin counts as changed.
  * Error details: fingerprint, key (`type base64`), keyType, host, port, gate, places.
  */
 export function getHostKeyError(
@@ -184,7 +188,8 @@ export const matchesPin = (pinned: string, key: HostKey): boolean =>
   pinned.replace(/=+$/, '') === key.fingerprint
 
 /**
- * Saves a host key in Swarmdeck's known_hosts or in the user's (creating ~/.ssh as 0700 and the file as 0600).
+ * Saves a host key in either Swarmdeck's or the user's known_hosts file. If they are missing, ~/.ssh is
+ * created with mode 0700 and the file with mode 0600.
  * @param trust.key for example `ssh-ed25519 AAAA…`
  * @throws AppError ssh.hostKeyChanged, ssh.hostKeyRevoked, store.failed; input.invalid if the key is malformed
  */
@@ -208,7 +213,8 @@ export async function trustHostKey(
   if (error) throw error
   const name = toKnownHostsName(trust.host, trust.port)
   const gate = trust.gate ?? null
-  // If another server is known at this address, save the key only for this jump host, or both keys would be trusted.
+  // Another server may already be known at this address. In that case, limit the new key to this jump host.
+  // Otherwise, each server's key would also be trusted for the other server.
   const direct = gate === null ? null : await readHostKeyRecord({ host: trust.host, port: trust.port }, deps)
   const isTaken = direct?.verdict(key).kind === 'changed'
   const names = [...(isTaken ? [] : [name]), ...(gate === null ? [] : [toJumpScopedName(name, gate)])]

@@ -8,7 +8,10 @@ export interface KnownHost {
   readonly keyType: string
   readonly key: string
   readonly location: string
-  /** Saved for a host behind a jump host (see `toJumpScopedName`). Other networks may reuse the address. */
+  /**
+   * True if the entry applies only behind a specific jump host, because other networks may use the same
+   * address. See `toJumpScopedName`.
+   */
   readonly isJumpScoped: boolean
 }
 

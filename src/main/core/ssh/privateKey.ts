@@ -55,8 +55,8 @@ export async function openPrivateKey(
 }
 
 /**
- * Returns the public key in SSH wire format, from the key file or else its `.pub` file. Returns null if neither
- * can be read without a passphrase.
+ * Returns the public key in SSH wire format. Tries the private key file first, and then its `.pub` file.
+ * Returns null if neither can be read without a passphrase.
  */
 export async function readPublicKey(path: string): Promise<Buffer | null> {
   for (const file of [path, `${path}.pub`]) {
@@ -83,7 +83,10 @@ function parse(data: Buffer, passphrase: string | null): ParsedKey | Error {
 const isParsedKey = (value: unknown): value is ParsedKey =>
   typeof value === 'object' && value !== null && 'isPrivateKey' in value
 
-/** Detects keys that ssh2 cannot use before decrypting. The OpenSSH format stores the key type unencrypted. */
+/**
+ * Detects key types that ssh2 does not support. This needs no passphrase, because the OpenSSH format stores
+ * the key type unencrypted.
+ */
 function detectUnusableKey(
   text: string,
 ): { code: 'ssh.keyUnsupported' | 'ssh.keyUnreadable'; why: string } | null {

@@ -22,7 +22,10 @@ interface LoginRequest {
 
 type HostKeyCheck = (hop: RouteHop, key: HostKey) => Promise<boolean>
 
-/** Logs in, or reuses the SSH session of another connection with the same credentials, waiting for it if needed. */
+/**
+ * Logs in over SSH, or reuses the session of another connection with the same credentials. If that
+ * connection is still authenticating, waits for it.
+ */
 export class SharedLogin {
   readonly ask: PromptUser | null
   readonly #key: string
@@ -30,7 +33,7 @@ export class SharedLogin {
   readonly #trustsKey: HostKeyCheck
   readonly #attempt: Attempt
   #settlePrompt: ((outcome: Outcome) => void) | null = null
-  /** A session that another connection opened while this login was about to prompt. */
+  /** A session that another connection opened just before this connection would have prompted the user. */
   #joinedSession: SshSession | null = null
 
   constructor(request: LoginRequest, trusts: HostKeyCheck, attempt: Attempt) {
@@ -53,14 +56,20 @@ export class SharedLogin {
       })
   }
 
-  /** Takes a reference to an existing shared session. Returns null if none is responding. */
+  /**
+   * Returns an existing shared session and increments its reference count. Returns null if no shared session
+   * is responding.
+   */
   async joinExisting(): Promise<SshSession | null> {
     const known = sharedSessions.get(this.#key)
     if (known === undefined || !(await this.#trusts(known)) || !(await known.isResponding())) return null
     return known.acquire() ? known : null
   }
 
-  /** Joins a shared session, waiting for its prompt if necessary, or else calls `logIn`. */
+  /**
+   * Reuses a shared session if possible, and otherwise calls `logIn`. If another connection is prompting the
+   * user, waits for that prompt first.
+   */
   async open(logIn: () => Promise<SshSession>): Promise<SshSession> {
     const others = await this.#join(false)
     if (others) return others

@@ -11,9 +11,12 @@ import { openPrivateKey } from './privateKey.ts'
 import { getCustomIdentityFiles, type SshSettings } from './sshSettings.ts'
 import { findSystemSshCredentials } from './systemSsh.ts'
 
-/** Supplies the credentials of one login to ssh2, one at a time. */
+/** Supplies ssh2 with the credentials for one authentication attempt, one at a time. */
 export interface Login {
-  /** Returns the next method, or false if none is left. `accepted` is null until the server lists its methods. */
+  /**
+   * Returns the next authentication method to try, or false if none is left. `accepted` is null until the
+   * server has listed the methods it supports.
+   */
   next(
     accepted: readonly AuthenticationType[] | null,
     partial: boolean,
@@ -25,8 +28,8 @@ export interface Login {
   /** Aborts if the user cancels or cannot be prompted. Nothing more should be sent to the server. */
   readonly canceled: AbortSignal
   /**
-   * Returns the credentials that only the system's ssh supports, which are tried before prompting for a password.
-   * Null if there are none or they have already been tried.
+   * Returns the credentials that work only with the system's ssh. They are tried before the user is prompted
+   * for a password. Returns null if there are no such credentials, or if they were already tried.
    */
   getSystemSshFallback(): Promise<SystemSshFallback | null>
 }
@@ -38,7 +41,10 @@ export interface SystemSshFallback {
   readonly proofs: readonly string[]
   readonly settings: SshSettings
   readonly ask: PromptUser | null
-  /** True if ssh may prompt. Set only if the server requires a key first, so that a prompt is a second factor. */
+  /**
+   * True if ssh may prompt the user. This is allowed only if the server requires a key first, because any
+   * prompt is then for a second factor.
+   */
   readonly asksNext: boolean
 }
 
@@ -121,9 +127,10 @@ export async function prepareLogin(hop: SshHop, context: LoginContext): Promise<
 }
 
 /**
- * Works like the ssh command, except that the host's configured key files come before the agent's other keys,
- * because servers disconnect after a few failed keys. Interactive prompts come last. Unusable keys are skipped,
- * but a missing passphrase is requested before any password.
+ * Chooses credentials like the ssh command, with one difference: the key files configured for the host are
+ * offered before other agent keys. The order matters because servers disconnect after a few rejected keys.
+ * Unusable keys are skipped. Interactive prompts come last, and the user is asked for a missing key
+ * passphrase before a password.
  */
 async function prepareAutoLogin(hop: SshHop, context: LoginContext): Promise<Login> {
   const { settings, deps } = context
@@ -184,9 +191,11 @@ const toKeyCredential = (username: string, path: string, key: ParsedKey): SshCre
 })
 
 /**
- * Offers the credentials that the server supports, in order. Then tries keyboard-interactive if it was selected
- * or a second factor is required: a single hidden prompt gets the password, and other prompts go to the user.
- * `auto` also prompts as a last resort, asking for the password if the server accepts nothing else.
+ * Offers the credentials that the server supports, in order.
+ * Keyboard-interactive authentication comes next, if the user selected it or the server requires a second
+ * factor. A single hidden prompt is answered with the password. Other prompts are shown to the user.
+ * The `auto` method also prompts as a last resort. It asks for the password if the server accepts nothing
+ * else.
  */
 function createLogin(
   hop: SshHop,
@@ -327,8 +336,9 @@ function createLogin(
     next(accepted, partial) {
       // Start with `none`: the rejection lists the supported methods and does not count as a failed attempt.
       if (accepted === null) return { type: 'none', username: hop.user }
-      // ssh2 does not report partial success for agent keys. If the server accepted a key but the login continues, a
-      // second factor is needed. Try keyboard-interactive; if that is wrong, the server's reply lists its methods.
+      // ssh2 does not report partial success for agent keys. If authentication continues after the server accepted
+      // a key, a second factor is needed. Assume that it is keyboard-interactive. If it is not, the server replies
+      // with the methods it supports.
       const isAgentStep = offered?.agentKey?.hasSigned === true
       offered = null
       needsSecondFactor ||= partial || isAgentStep

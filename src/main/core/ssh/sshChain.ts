@@ -21,8 +21,9 @@ import { logInWithSystemSsh } from './systemSsh.ts'
 import { openTcp } from './tcp.ts'
 
 /**
- * Connects, verifies each hop's host key and authenticates, starting after the last hop that has a shared session.
- * On failure, only sessions that required a prompt stay open for a while. The caller must release the session.
+ * Connects to each hop, verifies its host key and authenticates. If a hop already has a shared session, the
+ * chain continues from there. The caller must release the returned session.
+ * On failure, sessions that required a prompt stay open for a while. All other sessions are closed.
  * @throws AppError ssh.* (details.hop is 0 for the target, 1… for jump hosts), or the reason of `attempt.signal`
  */
 export async function openChain(

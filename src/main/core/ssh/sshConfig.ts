@@ -1,4 +1,5 @@
-// Parses SSH config files to list their hosts, which `ssh -G` cannot do, and as a fallback if ssh is not installed.
+// Parses SSH config files in order to list their hosts, which `ssh -G` cannot do. The parser also replaces
+// `ssh -G` if ssh is not installed.
 import { glob } from 'node:fs/promises'
 import { homedir, userInfo } from 'node:os'
 import { dirname, isAbsolute, join } from 'node:path'
@@ -27,7 +28,10 @@ export async function listNamedHosts(deps: SshConfigDeps): Promise<readonly Name
   return names.map((alias) => ({ alias, options: optionsOf(config, alias) }))
 }
 
-/** Whether a Host line matches this host by name or by a pattern other than a catch-all. */
+/**
+ * Returns true if a Host line matches this host by name or pattern. Catch-all patterns such as `*` do not
+ * count.
+ */
 export async function isNamedHost(host: string, deps: SshConfigDeps): Promise<boolean> {
   return hostPatterns(await readConfig(deps)).some((patterns) => {
     const specific = patterns.filter((each) => each.startsWith('!') || !/^[*?]*$/.test(each))
@@ -43,8 +47,9 @@ export const configuredOptions = async (host: string, deps: SshConfigDeps): Prom
   optionsOf(await readConfig(deps), host)
 
 /**
- * Maps hosts to their user in the SSH config, omitting hosts without one. A host that matches only `Host *` is
- * also omitted, so that the username entered for all servers takes precedence.
+ * Returns the user that the SSH config sets for each host. Hosts without a user are omitted. Hosts that
+ * match only `Host *` are omitted too, so that the username entered in Swarmdeck for all servers takes
+ * precedence.
  */
 export async function configuredUsers(
   hosts: readonly string[],
@@ -90,7 +95,8 @@ function optionsOf(config: SSHConfig, host: string): SshOptions {
       [value].flat(),
     ]),
   )
-  // The first of ProxyJump and ProxyCommand wins. `ProxyCommand none` counts, but `ProxyJump none` does not.
+  // If both ProxyJump and ProxyCommand are set, the first one wins. `ProxyCommand none` counts as set, but
+  // `ProxyJump none` does not.
   if (/^none$/i.test(options.get('proxyjump')?.[0] ?? '')) options.delete('proxyjump')
   const [, second] = [...options.keys()].filter((name) => name === 'proxyjump' || name === 'proxycommand')
   if (second !== undefined) options.delete(second)

@@ -31,7 +31,10 @@ export interface HopLogin {
 /** How long to wait for a valid SSH banner from a server that has sent data. */
 const BANNER_TIMEOUT_MS = 6000
 
-/** Thrown if the pinned key may have a different type than the presented key, to retry with other key types. */
+/**
+ * Thrown if the pinned key may have a different type than the key that the server presented. The caller then
+ * retries with other key types.
+ */
 export class KeyTypeMismatchError extends Error {
   readonly keyType: string
   readonly hostKeyError: AppError
@@ -74,8 +77,8 @@ export function logIn(
     const onAbort = (): void => fail(signal.reason)
     const onCanceled = (): void => fail(hop.login.canceled.reason)
 
-    // ssh2 would wait forever if a server sends something other than an SSH banner. Servers that send nothing and
-    // slow key exchanges are handled by the overall connection timeout.
+    // ssh2 would wait forever if a server sends something other than an SSH banner. The overall connection
+    // timeout covers the other cases: a silent server and a slow key exchange.
     const greeting = setTimeout(() => {
       if ('bytesRead' in sock && sock.bytesRead !== 0 && !hasGreeted())
         fail(toSshError(new Error('no greeting'), false, hop, address, firstLine()))

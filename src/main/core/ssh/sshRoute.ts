@@ -25,7 +25,10 @@ export interface RouteHop extends Address {
 }
 
 export interface KnownAs extends Address {
-  /** The known_hosts name of this host's jump host or proxy. Null for direct hosts and with HostKeyAlias. */
+  /**
+   * The known_hosts name of the jump host or proxy that leads to this host. Null if the host is reached
+   * directly or has a HostKeyAlias.
+   */
   readonly gate: string | null
 }
 

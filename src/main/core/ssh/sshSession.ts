@@ -9,13 +9,19 @@ export type SshTransport = net.Socket | PipeChannel
 
 interface SessionOptions {
   readonly client: HopClient
-  /** The previous hop's session, or null for the first hop. This session takes over one reference to it. */
+  /**
+   * The session of the previous hop, or null for the first hop. The new session takes ownership of one
+   * reference to that session.
+   */
   readonly before: SshSession | null
   readonly carrier: SshTransport
   readonly hostKey: HostKey | null
 }
 
-/** How long to wait for an unresponsive session to recover if reconnecting would prompt the user again. */
+/**
+ * How long to wait for an unresponsive session to recover. Applies only if reconnecting would prompt the
+ * user again.
+ */
 const UNRESPONSIVE_GRACE_MS = 5 * 60_000
 const PING_TIMEOUT_MS = 3000
 
@@ -25,7 +31,10 @@ export class SshSession {
   readonly before: SshSession | null
   readonly carrier: SshTransport
   readonly hostKey: HostKey | null
-  /** Set if the login required a prompt. Other connections with the same login then reuse this session. */
+  /**
+   * True if authentication required a prompt. Other connections with the same credentials then reuse this
+   * session.
+   */
   isShared = false
   /** Whether socket forwarding works. If so, Docker requests do not count against sshd's MaxSessions. */
   forwardsSockets = false

@@ -27,7 +27,10 @@ export interface SshSettings {
   readonly hostName: string
   readonly port: number
   readonly user: string
-  /** In the order that ssh offers them. Falls back to the default keys if none are configured. */
+  /**
+   * The key files, in the order in which ssh offers them. Falls back to the default keys if none are
+   * configured.
+   */
   readonly identityFiles: readonly string[]
   readonly certificateFiles: readonly string[]
   /** If true, agent keys that are not in `identityFiles` are not offered. */
@@ -65,8 +68,9 @@ export const getCustomIdentityFiles = ({ identityFiles }: SshSettings, homeDir: 
   identityFiles.filter((file) => !defaultKeyNames.some((name) => file === join(homeDir, '.ssh', name)))
 
 /**
- * A port other than 22 overrides the SSH config. Earlier Swarmdeck versions saved addresses instead of aliases, so an
- * address that matches no Host line uses the settings of an alias with the same address, user and port.
+ * If `hop` has a port other than 22, that port overrides the SSH config.
+ * Earlier Swarmdeck versions saved addresses instead of aliases. If an address matches no Host line, this
+ * function looks for an alias with the same address, user and port, and uses its settings.
  */
 export async function resolveSshSettings(hop: HopTarget, deps: SshSettingsDeps): Promise<SshSettings> {
   const host = bareHost(hop.host)

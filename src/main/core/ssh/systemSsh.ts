@@ -71,13 +71,17 @@ export interface SystemLogin {
   readonly proofs: readonly string[]
   /** Null if the user cannot be prompted. */
   readonly ask: PromptUser | null
-  /** True if ssh may prompt. Set only if the server requires a key first, so that a prompt is a second factor. */
+  /**
+   * True if ssh may prompt the user. This is allowed only if the server requires a key first, because any
+   * prompt is then for a second factor.
+   */
   readonly asksNext: boolean
 }
 
 /**
- * Logs in over an existing stream. ssh keeps running and carries all channels (ControlMaster). The stream is exposed
- * to it as a local port, so jump hosts and ProxyCommand work as they do with ssh2. Prompts use SSH_ASKPASS.
+ * Authenticates over an existing stream. The ssh process keeps running as a ControlMaster and carries all
+ * channels. It reaches the stream through a local port, so jump hosts and ProxyCommand work as they do with
+ * ssh2. Prompts use SSH_ASKPASS.
  * @throws AppError ssh.authFailed, ssh.keyUnsupported, or the signal's reason
  */
 export async function logInWithSystemSsh(
@@ -211,7 +215,8 @@ const masterOptions = ({ user, settings, ask, asksNext }: SystemLogin, knownHost
     'GlobalKnownHostsFile=none',
     'PermitLocalCommand=yes',
     'LocalCommand=echo ready',
-    // The heartbeat relies on frequent keepalive replies. The high count stops ssh from disconnecting early.
+    // The heartbeat relies on frequent keepalive replies. A high ServerAliveCountMax keeps ssh from
+    // disconnecting early.
     'ServerAliveInterval=2',
     'ServerAliveCountMax=450',
     `IdentitiesOnly=${settings.identitiesOnly ? 'yes' : 'no'}`,

@@ -55,7 +55,10 @@ export interface FeedOptions {
   /** Loads the task exits that an earlier Swarmdeck run recorded, by service id. */
   readonly exitsOf?: (swarmId: string) => FeedSnapshot['exitsOf']
 }
-/** The retry backoff resets if the feed runs this long without an error. Otherwise, it doubles. */
+/**
+ * The retry delay is reset if the feed runs this long without an error. After an earlier error, the delay
+ * doubles.
+ */
 const STABLE_ROUND_MS = 10_000
 const MAX_BACKOFF_MS = 10_000
 
@@ -84,9 +87,9 @@ export class ClusterFeed {
   #fresh = false
   /** True if a caller needs all tasks, so a partial snapshot is not enough. */
   #needsAll = false
-  /** Early state from the current connection, while the tasks of a large swarm are still loading. */
+  /** An incomplete state that is available while the tasks of a large swarm are still loading. */
   #preview: ClusterState | null = null
-  /** False if `state.problem` was set before the last reconnect or `reread`, and so may be outdated. */
+  /** False if `state.problem` may be outdated, because it was set before the last reconnect or `reread`. */
   #isProblemCurrent = false
   /** True if the engine was a manager earlier. A "not a manager" error may then mean Docker is restarting. */
   #wasManager: boolean
@@ -190,8 +193,9 @@ export class ClusterFeed {
   }
 
   /**
-   * Returns the state, polling the services first if they are outdated. For a large swarm, the result may be a few
-   * seconds old, and it uses Docker's replica counts until the tasks have loaded.
+   * Returns the cluster state. If the service list is outdated, it is polled first.
+   * For a large swarm, the state may be a few seconds old. Until the tasks have loaded, replica counts come
+   * from Docker's service status.
    */
   async current(signal: AbortSignal): Promise<ClusterState> {
     const requestedAt = performance.now()
@@ -261,8 +265,8 @@ export class ClusterFeed {
   }
 
   /**
-   * Subscribes to swarm events. The listener gets null if events may have been missed: after each initial
-   * sync, and when the event stream was interrupted. Returns an unsubscribe function.
+   * Subscribes to swarm events and returns an unsubscribe function. The listener receives null if events may
+   * have been missed. That happens after each full sync and after an interruption of the event stream.
    */
   onEvent(listener: (event: SwarmEvent | null) => void): () => void {
     this.#eventListeners.add(listener)
@@ -329,8 +333,9 @@ export class ClusterFeed {
   }
 
   /**
-   * Resyncs as after a reconnect. Call it when the host creates, joins or leaves a swarm, or after a swarm-wide
-   * change. Until the sync finishes, callers wait instead of getting the old state or problem.
+   * Reloads the full cluster state. Call this when the host creates, joins or leaves a swarm, or after a
+   * swarm-wide change. Until the reload finishes, callers wait instead of receiving an outdated state or
+   * error.
    */
   reread(): void {
     if (this.#link.state.state !== 'connected') return
@@ -411,8 +416,8 @@ export class ClusterFeed {
     if (!mayIndicateRestart(problem)) return false
     this.#link.doubt?.(problem)
     this.#restartsSince ??= performance.now()
-    // Use a shorter grace period before the first sync: Docker just accepted a connection, so it can only be
-    // starting, which takes less time than stopping.
+    // Use a shorter grace period before the first sync. Docker has just accepted the connection, so it cannot be
+    // shutting down. It may be starting, but that takes less time.
     const graceMs = this.state.synced ? this.#restartMs : this.#restartMs / 3
     if (performance.now() - this.#restartsSince >= graceMs) {
       this.#wasManager = false

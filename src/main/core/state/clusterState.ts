@@ -26,7 +26,10 @@ export interface ClusterState {
   readonly taskStates: ReadonlyMap<string, Readonly<Partial<Record<TaskState, number>>>>
   /** Whether a sync has ever completed. The state may still be stale: see `link` and `asOf`. */
   readonly synced: boolean
-  /** True for a large swarm that nobody is viewing. Tasks of stable services are not loaded; Docker's counts are used. */
+  /**
+   * True if only some tasks are loaded. In a large swarm that nobody is viewing, Swarmdeck skips the tasks of
+   * stable services and uses Docker's replica counts.
+   */
   readonly partial?: boolean
   /** ISO time of the last complete read. */
   readonly asOf: string | null
@@ -48,8 +51,10 @@ export interface ClusterState {
 }
 
 /**
- * Last backup time by service ID, for services with data on a node's local disk. With several volumes, the least
- * recently backed up volume counts. Null if a volume has no backup. Omits services excluded from backups.
+ * The time of the last backup, by service ID. Covers services with data on a node's local disk, unless they
+ * are excluded from backups.
+ * If a service has several volumes, the oldest of their backup times is used. The value is null if any
+ * volume has no backup.
  */
 export type ServiceBackups = ReadonlyMap<string, string | null>
 
@@ -69,7 +74,10 @@ export const emptyClusterState = (link: LinkState): ClusterState => ({
 /** Whether all tasks are known. */
 export const isFullySynced = ({ synced, partial }: ClusterState): boolean => synced && partial !== true
 
-/** Converts local time to the manager's clock, which timestamps tasks, services and events. In milliseconds. */
+/**
+ * Converts a local time in milliseconds to the manager's clock. Timestamps of tasks, services and events use
+ * that clock.
+ */
 export const clusterTime = (info: Pick<ClusterInfo, 'clockAhead'> | null, now: number): number =>
   now + (info?.clockAhead ?? 0) * 1000
 

@@ -58,7 +58,10 @@ const CONNECT_SLOT_MS = 3_000
 export interface ClusterObservers {
   /** Records the cluster's activity. Null disables recording. */
   recorder(connectionId: string): Recorder | null
-  /** Returns the manager's advertised address if the host no longer has that address, and null otherwise. */
+  /**
+   * Checks whether the manager's host still has its advertised address. Returns the address if it is missing,
+   * and null otherwise.
+   */
   goneAddress(engine: Engine, host: Pick<Host, 'shell'>, signal: AbortSignal): Promise<LostAddress | null>
 }
 const noObservers: ClusterObservers = { recorder: () => null, goneAddress: async () => null }
@@ -181,7 +184,10 @@ export class Clusters {
     this.#open.get(id)?.feed.setBrokenRoutes(routes)
   }
 
-  /** Returns the manager's advertised address if the host has lost it. Null if it is valid or cannot be checked. */
+  /**
+   * Checks whether the manager's host still has its advertised address. Returns the address if it is missing.
+   * Returns null if it is present or the check cannot run.
+   */
   async goneAddress(id: string, signal: AbortSignal): Promise<LostAddress | null> {
     const managers = this.#managers()
     const { endpoint } = this.#list.get(id)
@@ -217,7 +223,7 @@ export class Clusters {
     return () => this.#listeners.delete(listener)
   }
 
-  /** Saves a new connection; does not connect. Errors: `input.invalid` if the name is taken, `store.failed`. */
+  /** Saves a new connection without opening it. Errors: `input.invalid` if the name is taken, `store.failed`. */
   async add(draft: ConnectionDraft): Promise<Connection> {
     const saved = await this.#list.add(draft)
     this.#changed()
@@ -331,7 +337,10 @@ export class Clusters {
     return same === undefined ? tested : { ...tested, savedAs: same.id }
   }
 
-  /** Adds the demo swarm if needed and connects it. A different size restarts the demo. */
+  /**
+   * Adds the demo swarm if needed and connects to it. If the demo is running with a different size, it is
+   * restarted.
+   */
   async openDemo(size: { nodes?: number | undefined; services?: number | undefined }): Promise<Connection> {
     const endpoint = { kind: 'demo', nodes: size.nodes ?? 5, services: size.services ?? 12 } as const
     const existing = this.#list.all().find((saved) => saved.endpoint.kind === 'demo')

@@ -10,7 +10,8 @@ const RETRY_INTERVAL_MS = 500
 export const isManagerTimeout = (error: unknown): boolean =>
   error instanceof Error &&
   (/deadline ?exceeded/i.test(error.message) ||
-    // Also match a timeout wrapped by `toSwarmError`. Check the code, because a failed join has the same cause.
+    // Also match a timeout that `toSwarmError` has wrapped. Checking the error code excludes failed joins, which
+    // wrap the same Docker error.
     (error instanceof AppError && error.code === 'timeout' && isManagerTimeout(error.cause)))
 
 /** Whether the managers report that they have no leader, or time out. */

@@ -38,7 +38,10 @@ export class OpenCluster {
   constructor(
     connection: { readonly name: string; readonly endpoint: Endpoint; readonly secrets: EndpointSecrets },
     others: OtherManagers & {
-      /** Returns the manager's advertised address if the host no longer has that address, and null otherwise. */
+      /**
+       * Checks whether the manager's host still has its advertised address. Returns the address if it is missing,
+       * and null otherwise.
+       */
       goneAddress(signal: AbortSignal): Promise<LostAddress | null>
     },
     deps: TransportDeps,

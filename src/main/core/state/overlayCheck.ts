@@ -1,8 +1,9 @@
-// Detects a Docker bug that breaks overlay networking on a node (seen with 20.10, 26.1 and 28.5). It can occur
-// when swarm mode starts a second time in one daemon process: after an unlock or a forced new cluster. The
-// old network agent then shuts down after the new start instead of before it. The node is ready, but cannot
-// create overlay networks, and its containers cannot reach other nodes. Only restarting Docker fixes it;
-// joining another swarm does not.
+// Detects a Docker bug that breaks overlay networking on a node (seen with 20.10, 26.1 and 28.5).
+// The bug can occur when swarm mode starts a second time in the same daemon process. That happens after an
+// unlock or `--force-new-cluster`. The old network agent then shuts down too late, after swarm mode has
+// restarted.
+// The node reports that it is ready, but it cannot create overlay networks. Its containers cannot reach
+// other nodes. The only fix is to restart Docker. Joining another swarm does not help.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../docker/engine.ts'
@@ -16,7 +17,10 @@ import { waitUntil } from '../jobs/waitUntil.ts'
 const OVERLAY_JOIN_TIMEOUT_MS = 6000
 const POLL_INTERVAL_MS = 200
 
-/** After each Docker restart, the node must be unlocked again, which can retrigger the bug (seen in 2 of 5 unlocks). */
+/**
+ * Several restarts may be needed. The node must be unlocked after each Docker restart, and unlocking can
+ * trigger the bug again (seen in 2 of 5 unlocks).
+ */
 export const MAX_DOCKER_RESTARTS = 6
 
 const peersRecord = z.object({ Peers: list(z.unknown()) })

@@ -39,14 +39,17 @@ const DEFAULT_SWARM_PORT = '2377'
 export const portOf = (address: string): string =>
   /^(?:\[[^\]]*\]|[^:]*):(\d+)$/.exec(address)?.[1] ?? DEFAULT_SWARM_PORT
 
-/** Prefers the requested address, then the previous address, then the default interface. Null if there is no address. */
+/**
+ * Prefers the requested address, then the previous address, then the address of the default interface.
+ * Returns null if none is available.
+ */
 export const chooseAdvertiseAddress = (
   requested: string | undefined,
   before: string,
   localAddresses: readonly string[],
 ): string | null => requested ?? (localAddresses.includes(before) ? before : (localAddresses[0] ?? null))
 
-/** If this host does not have the saved listen address, listens on all interfaces with the same port. */
+/** If this host does not have the saved listen address, changes it to all interfaces and keeps the port. */
 export function adaptAddresses(
   stored: SavedAddresses,
   localAddresses: readonly string[],

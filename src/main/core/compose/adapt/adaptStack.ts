@@ -169,7 +169,10 @@ function adaptTopLevel(top: RuleContext): void {
 
 // Stacks do not support profiles, so services with no enabled profile are removed from the files.
 
-/** Returns the names of the removed services. Takes all files at once, because profiles add up across files. */
+/**
+ * Returns the names of the removed services. All files are processed together, because a service's profiles
+ * are merged across files.
+ */
 function adaptProfiles(definitions: readonly RuleContext[]): ReadonlySet<string> {
   const byService = new Map<string, Set<string>>()
   for (const definition of definitions) {
@@ -196,7 +199,8 @@ function adaptProfiles(definitions: readonly RuleContext[]): ReadonlySet<string>
   for (const { service, node, markChanged } of definitions) {
     if (removed.has(service ?? '') || !hasKey(node, 'profiles')) continue
     dropKey(node, 'profiles')
-    // Each profile gets only one proposal, possibly on another service, so mark this service as changed explicitly.
+    // Mark this service as changed explicitly. Each profile has only one proposal, and that proposal may belong
+    // to another service.
     markChanged()
   }
   return removed
@@ -287,7 +291,10 @@ function writeBackServices(definitions: readonly ServiceDefinition[], removed: R
   }
 }
 
-/** Changing or removing a service drops its YAML anchors, so aliases to them in other services must be expanded. */
+/**
+ * Changing or removing a service drops its YAML anchors. Other services that refer to those anchors must
+ * then have their aliases expanded.
+ */
 function markOrphanedAliases(definitions: readonly ServiceDefinition[], removed: ReadonlySet<string>): void {
   const removedAnchors = new Set<string>()
   for (const { file, service, pair, markChanged, isChanged } of definitions) {

@@ -1,4 +1,5 @@
-// Checks that every key in the Compose specification and version 2 is handled, and none is silently removed.
+// Checks that every key of the Compose specification and of file format version 2 is handled. No key may be
+// removed silently.
 import { describe, expect, it } from 'vitest'
 import { parse } from 'yaml'
 import { adaptStack } from './adaptStack.ts'

@@ -1,8 +1,8 @@
 // How each Compose key is handled when adapting to Swarm. Every removed key is reported to the user.
 
 /**
- * `kept`: `docker stack deploy` accepts the key as is. `rule`: a dedicated rule handles it.
- * Otherwise the key is removed, with a reason and a hint.
+ * `kept` means that `docker stack deploy` accepts the key as is. `rule` means that a dedicated rule handles
+ * the key. An `UnsupportedKey` is removed, and the user sees its reason and hint.
  */
 export type KeySupport = 'kept' | 'rule' | UnsupportedKey
 

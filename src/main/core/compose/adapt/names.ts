@@ -21,9 +21,15 @@ export function uniqueName(
   for (let count = 2; ; count++) if (!hasKey(existing, `${name}_${count}`)) return `${name}_${count}`
 }
 
-/** Returns the host path for a relative bind mount: the absolute path that the user entered, or a default in /srv. */
+/**
+ * Returns the host path for a relative bind mount. Uses the absolute path that the user entered, if any.
+ * Defaults to a path in /srv.
+ */
 export const pathOnNodes = (stack: string, path: string, enteredPath: string): string =>
   enteredPath.startsWith('/') ? enteredPath : `/srv/${stack}/${path.replace(/^[./~]+/, '')}`
 
-/** Marks a volume that replaces a project folder. The value is the folder to copy into it at deploy time. */
+/**
+ * This label marks a volume that replaces a project folder. Its value names the folder that is copied into
+ * the volume at deploy time.
+ */
 export const folderLabel = 'swarmdeck.folder'

@@ -41,7 +41,10 @@ export function rebaseService(node: YAMLMap, from: string, to: string): void {
   )
 }
 
-/** Transforms the string or each list item at `key`. For a mapping, transforms its `inner` field. */
+/**
+ * Applies `change` to the string at `key`, or to each item if the value is a list. If an item is a mapping,
+ * only the field named by `inner` is changed.
+ */
 function mapStrings(node: YAMLMap, key: string, inner: string, change: (text: string) => string): void {
   const pair = pairOf(node, key)
   if (pair === undefined) return

@@ -73,13 +73,16 @@ export interface AdaptContext {
   readonly networkSharers: Map<string, ReadonlySet<string>>
   /** Maps a service to its build context, relative to the project root. */
   readonly buildContexts: Map<string, string>
-  /** How each relative bind source was converted, so that all services that mount it get the same result. */
+  /** Records how each relative bind source was converted. Services that mount the same source reuse the result. */
   readonly mounted: Map<string, { readonly way: string | null; readonly volume: string | null }>
   /** Candidate node names for placement, best first. Empty if unknown. */
   readonly nodes: readonly string[]
   /** The subset of `nodes` that are managers. */
   readonly managers: readonly string[]
-  /** Set if the user does not see the adaptations, as with templates. The plan still warns about the ports. */
+  /**
+   * If true, database ports stay published. Set this if the user cannot review the adaptations, as with
+   * templates. The deploy plan still warns about the ports.
+   */
   readonly keepsDatabasePorts: boolean
   /** Volumes that are node-local after adapting. */
   readonly localVolumes: Set<string>
@@ -100,7 +103,7 @@ export interface RuleContext {
   /** For example `services.web` or `volumes.data`. Empty for the file root. */
   readonly path: string
   readonly service: string | null
-  /** The YAML mapping to adapt. Its aliases and merge keys are already expanded, unless it is the root of the file. */
+  /** The YAML mapping to adapt. Aliases and merge keys are already expanded, except in the file's root mapping. */
   readonly node: YAMLMap
   /** Records the proposal. The rule should apply it if the returned choice is `on`. */
   propose(proposal: Proposal): Choice
@@ -182,7 +185,7 @@ export function createRuleContext(
   }
 }
 
-/** Returns the first source position among `nodes`. Generated YAML nodes have none. */
+/** Returns the source position of the first node that has one. Generated YAML nodes have no position. */
 function findPosition(file: YamlFile, nodes: readonly unknown[]): Adaptation['place'] {
   for (const node of nodes) {
     const place = file.place(node)

@@ -15,7 +15,10 @@ import { mapping, quoted, plainScalar } from './yamlNodes.ts'
 
 const idOf = ({ id }: ShareProfile): string => `share:${id}`
 
-/** Saved shares come first, because they include a version and options and have been tested. */
+/**
+ * Saved shares are listed first. They have been tested, and they include a protocol version and mount
+ * options.
+ */
 export const shareChoices = ({ stack }: RuleContext): Adaptation['ways'] => [
   ...stack.shares.map((each) => ({
     id: idOf(each),
@@ -34,7 +37,10 @@ export const passwordHint = (profile: ShareProfile): string =>
     ? ''
     : `The saved password for ${profile.name} is not written to the file. Set it in the variable ${passwordVariable(profile.name)}, and double any commas in it.`
 
-/** @param text the share's address; unused for a saved share. An invalid address is reported as a problem. */
+/**
+ * An invalid address is reported as a problem.
+ * @param text the address of the share. It is ignored if a saved share is selected.
+ */
 export function shareVolume(context: RuleContext, option: string | null, text: string): YAMLMap {
   const saved = findSavedShare(context, option)
   if (saved !== null) {

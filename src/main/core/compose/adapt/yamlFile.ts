@@ -71,8 +71,8 @@ export class YamlFile {
     const flow = isMap(contents) && contents.flow
     const isInFlow = (path: readonly unknown[]): boolean =>
       path.some((each) => isCollection(each) && each.flow === true)
-    // In flow collections, the CLI reads `a:,` as a string and rejects an unquoted `?`. Write explicit nulls
-    // and add quotes to avoid both.
+    // Inside `[…]` and `{…}`, the Docker CLI reads `a:,` as a string, so write nulls explicitly. It also rejects
+    // an unquoted `?` there, so add quotes.
     visit(this.document, {
       Pair: (_, { value }, path) => {
         const isEmpty = isScalar(value) && value.value === null && !value.source

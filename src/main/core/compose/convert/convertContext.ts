@@ -6,9 +6,15 @@ export type Json = Readonly<Record<string, unknown>>
 
 export type Path = readonly (string | number)[]
 
-/** An error found during conversion. `docker stack deploy` stops at the first, but Swarmdeck reports all. */
+/**
+ * An error found during conversion. Unlike `docker stack deploy`, Swarmdeck does not stop at the first
+ * error.
+ */
 export interface ConvertProblem {
-  /** For example `services.web.networks`. `at` has the separate segments, because names can contain dots. */
+  /**
+   * The key path, such as `services.web.networks`. `at` holds the same path as an array, because names can
+   * contain dots.
+   */
   readonly path: string
   readonly at: Path
   readonly message: string
@@ -27,7 +33,10 @@ export const imageLabel = 'com.docker.stack.image'
 
 export const scopedName = (stack: string, key: string): string => `${stack}_${key}`
 
-/** The object's name in Docker: its explicit `name`, the bare key if external, or the key with a stack prefix. */
+/**
+ * Returns the object's name in Docker. An explicit `name` takes precedence. Otherwise, external objects use
+ * their key, and other objects use their key prefixed with the stack name.
+ */
 export const engineName = (
   stack: string,
   key: string,

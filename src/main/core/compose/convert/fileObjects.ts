@@ -102,7 +102,10 @@ const target = (use: ComposeObjectUse): Json => ({
 const reference = (kind: ObjectKind, name: string): Json =>
   kind === 'secret' ? { SecretID: '', SecretName: name } : { ConfigID: '', ConfigName: name }
 
-/** Returns the Docker name of the config in `credential_spec.config`, or null if it is not set or not declared. */
+/**
+ * Returns the Docker name of the config that `credential_spec.config` refers to. Returns null if that key is
+ * not set or the config is not declared.
+ */
 function credentialConfig(context: ConvertContext, service: ComposeService): string | null {
   const key = nonEmpty(service.credential_spec?.config)
   if (key === undefined) return null

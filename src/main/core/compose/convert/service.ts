@@ -187,8 +187,8 @@ export function imageProblem(reference: string): string | null {
   return path.length > 255 ? 'its name is longer than 255 characters.' : null
 }
 
-// Mounts are already in the long syntax. Each volume that the stack owns is sent with the stack's name prefix,
-// the stack label and the options declared for the volume.
+// Mounts are already in the long syntax. Volumes that belong to the stack get the stack name as a prefix.
+// They also get the stack label and their declared options.
 
 /** ContainerSpec.Mounts, in the file's order. */
 const mountsOf = (context: ConvertContext, service: ComposeService): Json[] =>
@@ -204,7 +204,10 @@ const describe = (mount: ComposeMount): string => `the mount on ${mount.target ?
 
 const mountTypes = ['volume', 'bind', 'tmpfs', 'npipe', 'cluster', 'image']
 const needSource = ['bind', 'npipe', 'cluster', 'image']
-/** Each mount type has an options key of the same name. Setting the key of another mount type is an error. */
+/**
+ * Each mount type has its options under a key of the same name, such as `bind`. A mount must not have
+ * options for a different type.
+ */
 const options = ['bind', 'volume', 'tmpfs', 'cluster'] as const
 
 function problemOf({ file }: ConvertContext, mount: ComposeMount): readonly [string, string] | null {

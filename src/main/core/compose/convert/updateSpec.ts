@@ -53,8 +53,8 @@ export function shouldResolveImage(
  *
  * - The full spec is always sent. Docker itself avoids restarting tasks if nothing changed.
  * - The current ForceUpdate is kept. Otherwise, a deploy after a manual restart would restart the tasks again.
- * - If the image is not looked up and matches the last deploy (label com.docker.stack.image), the current image
- *   and digest are kept, but Placement.Platforms is dropped, as in the CLI.
+ * - Without a registry lookup, an unchanged image keeps its current digest. The image is compared with the
+ * label com.docker.stack.image. Placement.Platforms is then dropped, as in the Docker CLI.
  * - If the lookup fails, the image is sent without a digest.
  * - X-Registry-Auth is sent only if credentials are available. Without it, the service keeps its current
  *   credentials for that registry.
@@ -90,7 +90,7 @@ export const objectRequest = (live: LiveObject | null, desired: Json): SpecReque
 export interface ObjectChange {
   /** Whether any label differs. Docker officially supports only label updates. */
   readonly labels: boolean
-  /** Whether the data differs, which Docker rejects. Null for secrets, because they cannot be read. */
+  /** True if the data has changed. Docker rejects such an update. Null for secrets, whose data cannot be read. */
   readonly data: boolean | null
   /** Whether the driver or templating differs. Docker accepts these changes in an update. */
   readonly driver: boolean

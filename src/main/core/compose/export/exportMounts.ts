@@ -85,7 +85,10 @@ function declareVolume(context: ExportContext, mount: LiveMount): string {
   return key
 }
 
-/** Replaces the volume's password with a variable unique to that volume, because exported files may be shared. */
+/**
+ * Replaces the volume's password with a variable, because exported files may be shared. Each volume gets its
+ * own variable.
+ */
 function withoutPassword(
   { live, notes }: ExportContext,
   volume: string,

@@ -65,7 +65,10 @@ export function exportService(context: ExportContext, service: LiveService, key:
   }
 }
 
-/** Returns the image from the last deployed file, or the running image if it differs. Omits auto-resolved digests. */
+/**
+ * Returns the image as written in the last deployed file. If the service now runs a different image, returns
+ * that image instead. Digests that were resolved automatically are omitted.
+ */
 function exportImage({ notes, live }: ExportContext, service: LiveService, container: LiveContainer): string {
   const [running = ''] = container.Image.split('@')
   const declared = service.Spec.Labels[imageLabel] ?? ''

@@ -11,8 +11,10 @@ import { formatStackFile } from './formatStackFile.ts'
 export const exportedFile = 'docker-compose.yml'
 
 /**
- * Returns the stack file and the files it refers to. The notes list settings that a stack file cannot express.
- * Omits defaults and stack prefixes, and uses the lowest sufficient version, starting at 3.8.
+ * Returns the stack file and the files it refers to. The notes list settings that a stack file cannot
+ * express.
+ * Default values and stack name prefixes are omitted. The file uses format version 3.8, unless it needs a
+ * newer one.
  */
 export function exportStack(live: LiveStack): {
   readonly source: StackSource

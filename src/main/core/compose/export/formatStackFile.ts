@@ -1,7 +1,7 @@
 // Formats stack files so that the CLI parses every value back unchanged.
 import { Document, isMap, isScalar, isSeq, type Pair, visit } from 'yaml'
 
-/** Bytes in the largest binary unit that divides them: `67108864` → `64M`. */
+/** Formats bytes in the largest binary unit that gives a whole number: `67108864` → `64M`. */
 export function formatComposeBytes(bytes: number): string {
   for (const [unit, size] of [
     ['G', 1024 ** 3],
@@ -22,7 +22,10 @@ export function formatNanoCpus(nano: number): string {
   return rest === '' ? String(whole) : `${whole}.${rest}`
 }
 
-/** Formatting escapes every `$`, so a variable is written as a placeholder that `formatStackFile` converts last. */
+/**
+ * Returns a placeholder for a variable. `formatStackFile` escapes every `$`, and then replaces the
+ * placeholders with variable references.
+ */
 export const variablePlaceholder = (name: string): string => `…{${name}}`
 
 /** Removes undefined values and escapes `$` in strings to prevent interpolation. */
@@ -38,8 +41,10 @@ export function escapeValues(value: unknown): unknown {
 }
 
 /**
- * Uses YAML 1.1 so that `yes`, `08:00` and `0123` are quoted, because the CLI may not read them as strings.
- * Ports are quoted, modes are octal, short commands are inline, and blank lines separate sections and services.
+ * Uses YAML 1.1, so that values such as `yes`, `08:00` and `0123` are quoted. Otherwise, the Docker CLI
+ * might not read them as strings.
+ * Ports are quoted, file modes are octal, and short commands stay on one line. Blank lines separate sections
+ * and services.
  */
 export function formatStackFile(tree: unknown): string {
   const document = new Document(escapeValues(tree), {

@@ -125,7 +125,7 @@ async function listObjects<S extends z.ZodType>(
 async function readAddressPools(engine: Engine, signal: AbortSignal): Promise<LiveStack['pools']> {
   const raw = await requestJson(engine, { path: '/swarm', about: 'the swarm' }, signal)
   const { DefaultAddrPool, SubnetSize } = parseRecord(swarmPools, raw, 'the swarm')
-  // Docker reports no pool if the swarm was created without one, and then uses this default.
+  // If the swarm was created without an address pool, Docker reports none and uses this default.
   const ranges = DefaultAddrPool?.length ? DefaultAddrPool : ['10.0.0.0/8']
   return { ranges, size: SubnetSize ?? 24 }
 }

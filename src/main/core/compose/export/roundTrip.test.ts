@@ -1,4 +1,5 @@
-// Treats the recorded corpus requests as deployed objects and checks that their export deploys identically.
+// Treats the requests recorded for each sample file as deployed objects, and exports those objects.
+// Deploying the exported file must produce the same requests.
 import { describe, expect, it } from 'vitest'
 import { corpusFiles, folders, golden } from '../../../../testing/compose/corpus/goldens.ts'
 import { outcomeOf } from '../../../../testing/compose/corpus/corpusSource.ts'

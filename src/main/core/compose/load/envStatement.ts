@@ -9,7 +9,10 @@ export type EscapedLookup = (name: string) => string | undefined
 export interface EnvStatement {
   /** Null for comments and for lines that Compose would reject. */
   readonly name: string | null
-  /** In stack file syntax. Null for a bare name, whose value comes from the environment. */
+  /**
+   * The value in stack file syntax. Null if the line has only a name, so that the value comes from the
+   * environment.
+   */
   readonly value: string | null
   /** The offset of the end of the statement's last line. */
   readonly end: number
@@ -17,7 +20,10 @@ export interface EnvStatement {
   readonly hasBadQuotes: boolean
 }
 
-/** Called with the name of an unset variable, or with null if a dollar sign is not followed by a variable name. */
+/**
+ * Called for a dollar sign that cannot be expanded. The argument is the name of the unset variable, or null
+ * if no variable name follows.
+ */
 type OnStrayDollar = (unknown: string | null) => void
 
 const assignmentPattern =

@@ -48,7 +48,10 @@ export class Files {
       : 'Add it next to the stack file'
   }
 
-  /** Like `resolve`, but returns `kept` if the file was omitted because the deployed secret is kept. */
+  /**
+   * Like `resolve`, but a secret's file may be omitted in order to keep the deployed secret. Returns `kept` in
+   * that case.
+   */
   resolveSecret(path: string, neededBy: string): StackFile | 'kept' | undefined {
     const clean = this.#pathOf(path)
     this.#read.bySecrets.add(clean)

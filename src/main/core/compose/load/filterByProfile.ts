@@ -7,7 +7,8 @@ import type { Variables } from './variables.ts'
 
 /**
  * Like `docker compose --profile`, keeps services that have no profile or a chosen profile (`*` matches all).
- * @param trees not yet interpolated, so that the variables of excluded services are not required
+ * @param trees the files before interpolation, so that variables used only by excluded services can stay
+ * unset
  */
 export function filterByProfile(
   trees: readonly MapTree[],

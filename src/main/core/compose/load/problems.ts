@@ -14,7 +14,7 @@ export function formatKeyPath(path: Path): string {
   return text
 }
 
-/** Problems beyond this limit are dropped, because so many problems almost always share a single cause. */
+/** Problems beyond this limit are dropped. A list this long almost always has a single cause. */
 const MAX_PROBLEMS = 500
 
 export class Problems {

@@ -10,8 +10,8 @@ import { describeYamlError } from './yamlErrors.ts'
 const MAX_NESTING_DEPTH = 200
 
 /**
- * Characters that YAML forbids, although env files allow them. Code points above 127 usually come from a dash
- * or umlaut that was encoded as UTF-8 twice.
+ * Characters that YAML forbids, although env files allow them. Those above code point 127 usually appear
+ * when a dash or umlaut was encoded as UTF-8 twice.
  */
 // oxlint-disable-next-line no-control-regex -- matching control characters is the purpose
 const forbiddenCharacters = /[\u0001-\u0008\u000B\u000C\u000E-\u001F\u007F-\u0084\u0086-\u009F\uFFFE\uFFFF]/
@@ -143,7 +143,7 @@ function findMultilineKey(text: string, document: Document): number {
   return found
 }
 
-/** The parser notices an unclosed quote or bracket much later, so point to where it was opened. */
+/** Finds the start of an unclosed quote or bracket. The parser reports the error at a much later position. */
 function findOpeningDelimiter(
   text: string,
   document: Document,
@@ -170,7 +170,10 @@ function findOpeningDelimiter(
   return found === -1 ? [from, to] : [found, found + 1]
 }
 
-/** Returns the offset where nesting exceeds the limit, or -1. Approximate, because quoted brackets count too. */
+/**
+ * Returns the offset at which nesting exceeds the limit, or -1. The result is approximate, because brackets
+ * inside strings are counted too.
+ */
 function findExcessiveNesting(text: string): number {
   let depth = 0
   let dashes = 0

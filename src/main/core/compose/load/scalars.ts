@@ -92,7 +92,7 @@ function parseInteger(text: string): bigint | null {
 
 const asFloat = (value: number): ResolvedScalar => ({ value, shown: formatGoFloat(value), type: 'float' })
 
-/** Formats a float64 like Go's fmt: the shortest form, with an exponent from 1e6 up. */
+/** Formats a float64 in its shortest form, like Go's fmt package. Values of 1e6 or more use an exponent. */
 export function formatGoFloat(value: number): string {
   if (Number.isNaN(value)) return 'NaN'
   if (!Number.isFinite(value)) return value > 0 ? '+Inf' : '-Inf'

@@ -227,7 +227,10 @@ interface Range {
   readonly to: number
 }
 
-/** Sorts ports as strings, like the CLI. `address` is the host IP, which Swarm ignores, or null for all IPs. */
+/**
+ * Parses ports and sorts them as strings, like the Docker CLI. `address` is the host IP, or null for all
+ * IPs. Swarm ignores that address.
+ */
 export function parsePorts(text: string): ParsedPorts {
   const [front = '', protocolText = ''] = text.split('/')
   const protocol = protocolText === '' ? 'tcp' : protocolText.toLowerCase()

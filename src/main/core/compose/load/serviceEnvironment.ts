@@ -13,7 +13,7 @@ export interface EnvironmentContext {
   readonly lookup: Lookup
   /** Like `lookup`, but ignores `.env`. */
   readonly lookupGiven: Lookup
-  /** Called for each variable that is listed without a value and so takes its value from the stack's variables. */
+  /** Called for each variable that is listed without a value. Its value comes from the stack's variables. */
   readonly onPassThrough: (name: string, place: ComposeLocation) => void
   readonly problems: Problems
 }
@@ -81,8 +81,8 @@ function warnAboutQuotes(problems: Problems, path: Path, where: Span | ComposeLo
 }
 
 /**
- * A name without a value gets its value from the stack's variables. As in the CLI, an empty value is filled in
- * too, but never from `.env`.
+ * A variable that is listed without a value gets its value from the stack's variables. As in the Docker CLI,
+ * the same applies to a variable with an empty value, except that `.env` is not used for it.
  */
 function mergeVariables(
   result: Record<string, string | null>,
@@ -95,7 +95,10 @@ function mergeVariables(
   }
 }
 
-/** `KEY=value` is literal, including quotes. A bare `KEY` uses the stack's variable, or is omitted if unset. */
+/**
+ * In `KEY=value`, the value is literal, including any quotes. A bare `KEY` gets its value from the stack's
+ * variables, and is omitted if no such variable is set.
+ */
 function readLines(
   { lookup, onPassThrough, problems }: EnvironmentContext,
   source: SourceText,

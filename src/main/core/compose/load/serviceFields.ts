@@ -150,7 +150,10 @@ const nonEmpty: Merge<readonly string[]> = (base, override) =>
 const append = <T>(base: readonly T[] | undefined, override: readonly T[] | undefined) =>
   override === undefined || override.length === 0 ? base : [...(base ?? []), ...override]
 
-/** Merges two lists and sorts the result. The last entry for each key wins, even if both are in the first file. */
+/**
+ * Merges two lists and sorts the result. If entries have the same key, the last one wins. This also applies
+ * to duplicates within the first file.
+ */
 const mergeByKey =
   <T>(keyOf: (item: T) => string, orderOf: (item: T) => string | number = keyOf): Merge<readonly T[]> =>
   (base, override) => {
@@ -350,7 +353,8 @@ function mergeNetworks(
     const before = result[name]
     if (before === undefined || before === null || use === null) setOwn(result, name, use ?? before ?? null)
     else {
-      // Aliases come from the later file, even if it has none. Driver options come from the first file.
+      // The later file replaces the aliases, even if it defines no aliases. Driver options come from the first
+      // file.
       setOwn(result, name, {
         ...optionalField('aliases', use.aliases),
         ...optionalField('driver_opts', before.driver_opts),

@@ -5,7 +5,7 @@ import type { LoadedFiles } from './loadFiles.ts'
 import { textOf, textsOf } from './valueReader.ts'
 import { at, entriesOf, placeOf, type Tree } from './tree.ts'
 
-/** Summarizes the merged stack file or, if loading failed, the YAML tree of each source file. */
+/** Summarizes the merged stack file. If loading failed, summarizes the YAML tree of each source file instead. */
 export function buildStackCheck(
   loaded: LoadedFiles,
   file: ComposeFile | null,

@@ -87,7 +87,10 @@ interface Expansion {
   readonly foreign: boolean
 }
 
-/** In order of precedence. As in the CLI, `:-` wins in `${A?x:-y}`, although `?` comes first. */
+/**
+ * The operators in order of precedence, as in the Docker CLI. For example, `${A?x:-y}` is split at `:-`,
+ * even though `?` appears first.
+ */
 const operators = [':-', '-', ':?', '?', ':+', '+'] as const
 
 function expand(expression: string, lookup: Lookup): Expansion {

@@ -129,7 +129,8 @@ function checkExternal(reader: ValueReader, name: string, tree: Tree, volume: Co
 
 /**
  * Reads secrets or configs, including the content of their files.
- * @param replaced names that a later file redefines. Their files are not read and do not have to exist.
+ * @param replaced the secrets or configs that a later Compose file redefines. Their content files are not
+ * read and do not have to exist.
  */
 export const fileObjectsOf = (
   reader: ValueReader,

@@ -42,7 +42,10 @@ export interface Leaf {
   readonly value: Value
   /** The value as the CLI converts it to a string: `0440` is `288`, and `1.0` is `1`. */
   readonly shown: string
-  /** `time`: an unquoted date, which the CLI does not treat as a string. `unknown`: invalid and already reported. */
+  /**
+   * `time` is an unquoted date, which the Docker CLI does not treat as a string. `unknown` is an invalid value
+   * that has already been reported.
+   */
   readonly type: 'text' | 'whole' | 'float' | 'flag' | 'nothing' | 'time' | 'unknown'
   /** Set for unquoted `yes`, `off` and similar strings, which Docker CLIs before 28 read as booleans. */
   readonly legacyBoolean?: boolean

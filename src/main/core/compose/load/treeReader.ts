@@ -120,7 +120,10 @@ export class TreeReader {
     return leaf
   }
 
-  /** Whether a block scalar (`|` or `>`) ends the file without a newline. `yaml` adds the newline; the CLI does not. */
+  /**
+   * Returns true if the file ends in a block scalar (`|` or `>`) without a final newline. The `yaml` package
+   * adds a newline to such a value, but the Docker CLI does not.
+   */
   #lacksFinalNewline({ type, range }: Scalar): boolean {
     const { text } = this.#source
     const block = type === Scalar.BLOCK_LITERAL || type === Scalar.BLOCK_FOLDED

@@ -38,7 +38,10 @@ const sizes: Readonly<Record<string, number>> = {
   p: 2 ** 50,
 }
 
-/** Parses `512m`, `1.5GiB`, `64 MB` or `512Mi` (which Docker CLI 28+ rejects). Returns null if invalid. */
+/**
+ * Parses sizes such as `512m`, `1.5GiB` and `64 MB`. Also accepts `512Mi`, which Docker CLI 28+ rejects.
+ * Returns null if the size is invalid.
+ */
 export function ramInBytes(text: string): number | null {
   const [, numberText = '', suffix = ''] = /^(.*[\d.]) ?(b|[kmgtp]i?b?)?$/i.exec(text) ?? []
   const amount = parseDecimal(numberText)

@@ -87,7 +87,8 @@ export function readEnvFile(
         name,
         value.replaceAll('$$', () => '$'),
       )
-      // Do not include the value or the referenced name, because either may be part of a password.
+      // Keep the value and the referenced variable name out of the message, because either may be part of a
+      // password.
       if (hasUnknown) {
         problems.warning(
           'envSign',

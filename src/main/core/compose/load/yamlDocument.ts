@@ -80,14 +80,20 @@ function* lexemes(text: string): Generator<string> {
   }
 }
 
-/** The number of lexemes that a literal dash or colon in a flow collection spans, or 0 if it is not literal. */
+/**
+ * Checks for a dash or colon that is plain text inside `[…]` or `{…}`. Returns the number of lexemes that
+ * the text spans, or 0 if there is no such text.
+ */
 function lengthAsText(all: readonly string[], at: number): number {
   // Before a comma, the lexer emits an extra empty scalar.
   if (all[at + 1] === CST.SCALAR && all[at + 2] === '') return 3
   return /^[[\]{}]/.test(all[at + 1] ?? '') ? 1 : 0
 }
 
-/** A placeholder for \'. Valid input never contains U+0001, and the equal length keeps offsets correct. */
+/**
+ * A placeholder for \'. Valid input never contains U+0001. The placeholder is also two characters long, so
+ * offsets stay correct.
+ */
 const escapedQuote = "\u0001'"
 
 /** In double quotes, the CLI accepts \' and rejects \/. The `yaml` parser does the opposite. */

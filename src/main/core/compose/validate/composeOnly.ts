@@ -85,7 +85,10 @@ export function composeOnlyKeyHint(path: readonly (string | number)[], key: stri
   return findHint(sectionOf(path), key)
 }
 
-/** A hint for a value type that only Compose accepts at `path`. Returns null for other types. */
+/**
+ * Returns a hint if the value at `path` has a type that Compose accepts but stacks do not. Otherwise returns
+ * null.
+ */
 export function composeOnlySyntaxHint(
   path: readonly (string | number)[],
   kind: 'leaf' | 'list' | 'map',

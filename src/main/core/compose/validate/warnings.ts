@@ -6,7 +6,10 @@ import { at, entriesOf, type MapTree } from '../load/tree.ts'
 /** These characters look like spaces but do not separate the arguments of a command. */
 const noBreakSpace = /[\u00A0\u2007\u202F]/
 
-/** Warns about no-break spaces in commands, often pasted from web pages. They may be intentional elsewhere. */
+/**
+ * Warns about no-break spaces in commands, which often come from text copied from web pages. Other values
+ * are not checked, because no-break spaces may be intentional there.
+ */
 export function warnAboutNoBreakSpaces(tree: MapTree, problems: Problems): void {
   for (const { key: name, value } of entriesOf(at(tree, 'services'))) {
     for (const path of [['command'], ['entrypoint'], ['healthcheck', 'test']]) {

@@ -19,7 +19,10 @@ import { isUnstable, type TaskPollScheduler } from './taskPollScheduler.ts'
 const SERVICES_INTERVAL_MS = 1_500
 const NODES_INTERVAL_MS = 4_000
 const NETWORKS_AND_INFO_INTERVAL_MS = 30_000
-/** A poll result is reused for the poll's duration times this factor, so slow swarms are polled less often. */
+/**
+ * A poll result stays fresh for this many times the duration of the poll. Slow swarms are therefore polled
+ * less often.
+ */
 const MAX_AGE_FACTOR = 10
 
 /** The object types that the next poll must read, even if their poll interval has not elapsed. */
@@ -60,8 +63,9 @@ export class ClusterPoller {
   }
 
   /**
-   * Whether polling the services again is unnecessary. True if the last poll started after `moment`, or if it
-   * is still fresh (see `MAX_AGE_FACTOR`) and no poll has been requested since.
+   * Returns true if the service list is up to date. That is the case if either of these holds:
+   * - The last poll started after `moment`.
+   * - The last result is still fresh (see `MAX_AGE_FACTOR`), and no new poll has been requested.
    * @param moment from `performance.now()`
    */
   isCurrent(moment: number): boolean {
@@ -130,7 +134,10 @@ export class ClusterPoller {
     return nodes
   }
 
-  /** Schedules a task poll for services on nodes that just went down, because Docker still counts their tasks as running. */
+  /**
+   * When a node goes down, schedules a task poll for the services on it. Docker still counts their tasks as
+   * running.
+   */
   async #touchLost({ state }: FeedSnapshot, nodes: readonly SwarmNode[], signal: AbortSignal): Promise<void> {
     const lost = nodes.filter((node) => node.state === 'down' && state.nodes.get(node.id)?.state !== 'down')
     for (const id of await findServicesOnNodes(this.#engine, lost, signal))

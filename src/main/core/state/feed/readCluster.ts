@@ -1,5 +1,6 @@
-// Reads the full cluster state. Runs after each reconnect too, because Docker cannot replay all missed events.
-// Loading all tasks of a large swarm takes seconds, so they are loaded on demand, after the services are published.
+// Reads the full cluster state. This also runs after each reconnect, because Docker cannot replay all missed
+// events. In a large swarm, loading all tasks takes seconds. The services are therefore published first, and
+// the tasks are loaded on demand.
 import type { Service } from '../../../../shared/model/service.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 import type { Engine } from '../../docker/engine.ts'
@@ -96,7 +97,10 @@ export async function readCluster(
   return { snapshot: await runInSlices(withAllTasks(base, await reading, now)), marks }
 }
 
-/** Loads tasks only for services whose replica counts may be misleading. Null if there are too many services. */
+/**
+ * Loads tasks only for services whose replica counts may be misleading. Returns null if there are too many
+ * such services.
+ */
 async function readUnstableServiceTasks(
   engine: Engine,
   { state: { services, nodes }, exitsOf }: FeedSnapshot,

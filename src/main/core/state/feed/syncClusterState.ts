@@ -20,7 +20,10 @@ const MAX_POLL_MS = 15_000
 /** The maximum backoff grows with the number of objects, because large polls put more load on the manager. */
 const MIN_BACKOFF_LIMIT_MS = 3_000
 const BACKOFF_PER_OBJECT_MS = 5
-/** The retry backoff resets if the event stream stays open this long. Otherwise, it doubles. */
+/**
+ * The retry delay is reset if the event stream stays open this long. If the stream closes sooner, the delay
+ * doubles.
+ */
 const STABLE_STREAM_MS = 10_000
 const BASE_BACKOFF_MS = 150
 const MAX_BACKOFF_MS = 15_000
@@ -47,7 +50,7 @@ export interface SyncClusterStateDeps {
 }
 
 /**
- * Returns when the signal aborts, or when a partial snapshot is no longer enough.
+ * Returns when the signal aborts. Also returns if the snapshot is partial and all tasks are now needed.
  * @throws AppError such as `link.lost`, `swarm.*` or `timeout`
  */
 export async function syncClusterState(
@@ -102,7 +105,7 @@ async function pollLoop(
   }
 }
 
-/** Returns two delays before the next poll: `waitMs`, which an event can interrupt, and a fixed `pauseMs`. */
+/** Returns two delays before the next poll. A Docker event can cut `waitMs` short, but not `pauseMs`. */
 export function delayAfterPoll(tookMs: number, intervalMs: number, objectCount: number) {
   const limitMs = Math.min(MAX_POLL_MS, Math.max(MIN_BACKOFF_LIMIT_MS, objectCount * BACKOFF_PER_OBJECT_MS))
   return {
@@ -118,8 +121,8 @@ interface EventSink {
 }
 
 /**
- * Listens for events. If the stream closes, as when a proxy drops idle connections, it resumes from the last
- * event. An extra poll covers anything missed, without a full resync.
+ * Listens for Docker events. The stream can close, for example when a proxy drops idle connections. It is
+ * then reopened from the last event. An extra poll picks up any missed changes, so no full resync is needed.
  */
 async function listen(
   engine: Engine,

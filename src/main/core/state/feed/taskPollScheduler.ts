@@ -10,7 +10,10 @@ import { MAX_BATCHED_SERVICES } from '../read/tasksByService.ts'
 const FAST_POLL_PERIOD_MS = 5_000
 /** The longest poll interval for an unstable service whose tasks are not changing. */
 const MAX_UNSTABLE_INTERVAL_MS = 4_000
-/** Limits the size of a poll in an unhealthy cluster. One less than the maximum, because each poll adds a stable service. */
+/**
+ * Limits the size of a poll in an unhealthy cluster. One place in the batch is reserved for the stable
+ * service that each poll includes.
+ */
 const MAX_SERVICES_PER_POLL = MAX_BATCHED_SERVICES - 1
 
 interface Entry {

@@ -40,7 +40,8 @@ export function summarizeCluster(connectionId: string, state: ClusterState): Liv
 }
 
 /**
- * Shows repeated connection failures as one outage: retries are hidden and do not reset its start time.
+ * Presents repeated connection failures as one outage. Retries are not shown, and they do not reset the
+ * start time of the outage.
  * @param before the state that was shown last
  */
 export function stabilizeConnectionState(link: LinkState, before: LinkState | null): LinkState {

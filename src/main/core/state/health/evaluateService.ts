@@ -123,7 +123,10 @@ function countReplicas(service: Service, tasks: readonly Task[], context: Evalua
 const newestFirst = (tasks: readonly Task[]): readonly Task[] =>
   [...tasks].sort((a, b) => b.createdAt.localeCompare(a.createdAt))
 
-/** Whether a scale-down removed this slot. False if its node is down, because Docker then replaces the task. */
+/**
+ * Returns true if a scale-down removed this slot. A slot on a node that is down does not count, because
+ * Docker replaces its task.
+ */
 const isScaledAway = (tasks: readonly Task[]): boolean => tasks.every(({ state }) => state === 'shutdown')
 
 /** Whether a global service should still run on the node that these tasks were assigned to. */
@@ -155,7 +158,7 @@ function isOverdue(slotTasks: readonly Task[], service: Service, { now }: Evalua
   )
   const attempts = lastGood < 0 ? slotTasks : slotTasks.slice(0, lastGood)
   const startedAt = Date.parse((attempts.at(-1) ?? newest).createdAt)
-  // If the last task got past startup, measure how long the replica has been missing from that task's exit.
+  // If the last task started successfully, the replica has been missing since that task exited.
   const waitedMs = now - (attempts.length === 0 ? Date.parse(newest.since) : startedAt)
   if (newest.phase === 'pending' && newest.error !== null) return waitedMs > PLACEMENT_GRACE_MS
   if (attempts.filter(({ phase }) => phase === 'failed' || phase === 'complete').length >= MAX_START_FAILURES)
@@ -164,7 +167,10 @@ function isOverdue(slotTasks: readonly Task[], service: Service, { now }: Evalua
   return waitedMs > START_GRACE_MS + service.healthCheckMs
 }
 
-/** Counts job tasks that are late to start. Gaps between tasks and image pulls are expected. */
+/**
+ * Counts job tasks that are late to start. Image pulls and normal pauses between tasks do not count as
+ * delays.
+ */
 function countOverdueJobTasks(
   { desired, running, updatedAt }: Service,
   tasks: readonly Task[],

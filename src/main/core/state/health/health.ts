@@ -15,7 +15,10 @@ import { siteFindings } from './siteFindings.ts'
 import { describeExpiry, describePressure, type ResourcePressure } from './resourcePressure.ts'
 import { nonDatabasePorts } from '../../../../shared/databases/databasePorts.ts'
 
-/** Severity `ongoing` marks a condition that is intentional or in its grace period. Overall health ignores it. */
+/**
+ * The severity `ongoing` means that a condition is intentional or still in its grace period. Such findings
+ * do not affect the overall health.
+ */
 interface Finding extends Omit<HealthReason, 'severity'> {
   readonly severity: HealthReason['severity'] | 'ongoing'
 }
@@ -265,7 +268,10 @@ const checkNameConflicts = memoize(
   },
 )
 
-/** Ids of down nodes whose host (same name and address) has rejoined as a new node. */
+/**
+ * Returns the IDs of down nodes whose server has rejoined the swarm as a new node. Servers are matched by
+ * hostname and address.
+ */
 function findReplacedNodes(nodes: readonly SwarmNode[]): ReadonlySet<string> {
   const down = nodes.filter(
     ({ state, address }) => state === 'down' && address !== '' && address !== '0.0.0.0',

@@ -111,7 +111,10 @@ const causes: readonly Cause[] = [
 const MOUNT_ERROR =
   /failed to mount local volume|error while mounting volume|VolumeDriver\.Mount|volume driver|populate volume|local volume: mount/i
 
-/** Matches the error when Docker populates an empty volume and the server denies chown or chmod. */
+/**
+ * Docker sets ownership and permissions when it populates an empty volume. This matches the error if the
+ * file server denies that.
+ */
 const OWNER_CHANGE_REFUSED = /\bl?ch(?:own|mod)\b.*(?:operation not permitted|permission denied)/i
 
 /** Suggests a fix for a mount error. Returns null if there is no specific advice. */
@@ -142,7 +145,8 @@ export function parseMountFailure(error: string): MountFailure | null {
   const server = unknown ?? address ?? (kind === 'cifs' ? (device.split('/')[2] ?? '') : '')
   const source =
     kind === 'nfs' ? device.slice(1) : kind === 'cifs' ? device.split('/').slice(3).join('/') : device
-  // Check the end of the error first. It is preceded by mount options, such as `timeo`, that could match by mistake.
+  // Check the end of the message first. The earlier part lists mount options, such as `timeo`, that could
+  // match by mistake.
   const tail = data === '' ? error : (/: ([^:]*(?:: [^:]*)?)$/s.exec(data)?.[1] ?? error)
   const possible = causes.filter(({ only = kind }) => only === kind)
   const found =

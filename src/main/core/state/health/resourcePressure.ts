@@ -20,7 +20,10 @@ export interface ResourcePressure {
     | 'noMesh'
   /** A node id or a service id. */
   readonly id: string
-  /** Depends on `kind`: a whole percentage, the number of OOM kills, seconds ahead, or days until expiry. */
+  /**
+   * The meaning depends on `kind`. It is an integer percentage, the number of OOM kills, the seconds by which
+   * the clock is ahead, or the days until expiry.
+   */
   readonly amount: number
   /** Free bytes, or 0 if not applicable. */
   readonly left: number

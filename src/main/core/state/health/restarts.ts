@@ -35,11 +35,17 @@ interface Count {
 export interface Exits {
   /** The most recent exits, oldest first. Their counts include older exits. */
   readonly list: readonly Exit[]
-  /** Slots whose older tasks Docker pruned before Swarmdeck saw them, mapped to the oldest remaining task's creation time. */
+  /**
+   * The slots with an incomplete history, because Docker pruned tasks before Swarmdeck saw them. Each value is
+   * the creation time of the oldest remaining task in that slot.
+   */
   readonly cut: ReadonlyMap<string, number>
   /** Tasks that exited because Docker stopped on their node. */
   readonly byEngine: ReadonlySet<string>
-  /** Tasks whose exit was not caused by a Docker restart, because other tasks on the node kept running. */
+  /**
+   * Tasks that exited while other tasks on the same node kept running. A Docker restart cannot have caused
+   * these exits.
+   */
   readonly alone: ReadonlySet<string>
 }
 
@@ -134,8 +140,9 @@ function pruneExits(list: readonly Exit[]): readonly Exit[] {
 const MAX_CLOCK_SKEW_MS = 5_000
 
 /**
- * Whether the node record was updated when the task exited, which suggests a Docker restart. This is only a hint:
- * a label change also updates the record. The node's state is no help, because a quick restart may not change it.
+ * Returns true if the node object was updated at the time the task exited, which suggests a Docker restart.
+ * This is only a hint, because a label change also updates the node. The node's status is not checked,
+ * because a quick restart may not change it.
  */
 function coincidesWithNodeUpdate({ nodeId, createdAt, at }: Exit, nodes: ExitContext['nodes']): boolean {
   const nodeUpdatedAt = Date.parse(nodes.get(nodeId ?? '')?.updatedAt ?? '')
@@ -196,7 +203,10 @@ function changedAt({ update }: Pick<Service, 'update'>): number {
   return since === null ? 0 : Date.parse(since)
 }
 
-/** The exits of the current version, grouped by slot, newest first. Empty for jobs, which may retry. */
+/**
+ * Returns the task exits of the current service version, grouped by slot and newest first. The result is
+ * empty for jobs, because they are expected to retry.
+ */
 export function getCurrentExits(
   { list }: Exits,
   service: Pick<Service, 'mode' | 'update'>,
@@ -220,7 +230,10 @@ export const countRestarts = (slots: ReturnType<typeof getCurrentExits>): Count 
 })
 
 const MINUTE_MS = 60_000
-/** Three exits within this window start a crash loop. A full window without an exit ends it. */
+/**
+ * A service is crash looping after three exits within this period. It has recovered once it goes this long
+ * without an exit.
+ */
 const LOOP_WINDOW_MS = 10 * MINUTE_MS
 const MIN_LOOP_EXITS = 3
 /** Ignore exits during this initial period, because the service's dependencies may still be starting. */
@@ -257,7 +270,7 @@ function isLoop(exits: readonly Exit[], since: number, now: number): boolean {
   const isDense = exits.some(
     (exit, index) => exit.at - (exits[index + MIN_LOOP_EXITS - 1]?.at ?? -Infinity) <= LOOP_WINDOW_MS,
   )
-  // A service that was crashing within seconds has recovered once it runs for a minute or more.
+  // If a service used to crash within seconds, it counts as recovered once it has run for a minute or more.
   const longestRunMs = Math.max(...exits.map((exit) => exit.at - exit.createdAt))
   const recoveryMs = Math.min(LOOP_WINDOW_MS, Math.max(MINUTE_MS, 4 * longestRunMs))
   return isDense && now - last.at < recoveryMs

@@ -6,7 +6,10 @@ interface Obstacle {
   readonly nodes: number | null
   /** The message if this is the only obstacle. */
   readonly alone: string
-  /** The singular and plural phrases that follow the node count if the message lists several obstacles. */
+  /**
+   * Singular and plural descriptions of the obstacle. If a message lists several obstacles, each description
+   * follows a node count.
+   */
   readonly one: string
   readonly many: string
 }

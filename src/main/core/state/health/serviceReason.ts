@@ -1,4 +1,5 @@
-// Explains from a service's tasks why it is not in its desired state, and includes Docker's own message.
+// Uses a service's tasks to explain why the service is not in its desired state. Includes Docker's own
+// message.
 import { assertNever } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Service } from '../../../../shared/model/service.ts'
@@ -107,8 +108,9 @@ function causeOf(service: Service, tasks: readonly Task[], nodes: Nodes): Reason
 }
 
 /**
- * Returns failed tasks, newest first, skipping slots that have since recovered (a task is running or has
- * completed). With the restart condition `any`, a completed task also counts as failed.
+ * Returns failed tasks, newest first. Slots that have since recovered are skipped. A slot has recovered if a
+ * task in it is running or has completed. With the restart condition `any`, however, a completed task counts
+ * as failed.
  */
 export function findUnresolvedFailures(
   tasks: readonly Task[],

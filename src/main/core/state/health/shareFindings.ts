@@ -1,4 +1,5 @@
-// Reports problems with mounted shares, one finding per file server, because its shares usually fail together.
+// Reports problems with mounted network shares. Each file server gets one finding, because its shares
+// usually fail together.
 import type { HealthReason } from '../../../../shared/model/cluster.ts'
 import { isNearlyFull, usedPercent, type MountedShare } from '../../../../shared/model/share.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'

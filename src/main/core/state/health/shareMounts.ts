@@ -59,7 +59,10 @@ export async function checkShareMounts(
   })
 }
 
-/** Returns an error that names the node's unresponsive shares. Null if there are none or the check cannot run. */
+/**
+ * Returns an error that names the node's unresponsive shares. Returns null if all shares respond or the
+ * check cannot run.
+ */
 export async function findShareHang(
   host: Host,
   hostname: string,
@@ -112,8 +115,9 @@ export function parseMounts(output: string): Mount[] {
 }
 
 /**
- * Probes each share with `stat -f`, which always contacts the server. A hung `stat` may be unkillable, so it runs in
- * the background and holds a lock on the volume's folder, which prevents later checks from piling up.
+ * Probes each share with `stat -f`, which always contacts the server. `stat` runs in the background, because
+ * it may hang and be impossible to kill. It holds a lock on the volume's folder, so that later checks do not
+ * add more hung processes.
  */
 const statScript = (mounts: readonly Mount[], seconds: number): string =>
   [
@@ -144,7 +148,7 @@ function parseStat(output: string, index: number): Stat {
 
 const endpointKey = ({ endpoint }: Mount): string => `${endpoint?.host} ${endpoint?.port}`
 
-/** Connects to each server once. A node with neither bash nor nc reports nothing. */
+/** Opens one TCP connection to each file server. Reports nothing if the node has neither bash nor nc. */
 async function checkPorts(
   shell: Shell,
   mounts: readonly Mount[],

@@ -59,7 +59,10 @@ export function siteFindings({
   ]
 }
 
-/** Whether it is too early to call a service's sites recovered: they are unchecked, or down for another reason. */
+/**
+ * Returns true if it is not yet known whether a service's websites have recovered. Either they have not been
+ * checked, or they are down for another reason.
+ */
 export const isSiteRecoveryUnknown = ({ sites }: Pick<ClusterState, 'sites'>, id: string): boolean =>
   sites?.some(
     ({ serviceId, proxyId, state }) =>

@@ -15,7 +15,10 @@ const EPOCH_START = '1'
 export interface PastEvents {
   /** Swarm-scoped events, oldest first. */
   readonly events: readonly SwarmEvent[]
-  /** The list is complete from this time on, by the manager's clock. Null if Docker has no events. */
+  /**
+   * No events after this time are missing from the list. The time uses the manager's clock. Null if Docker has
+   * no events.
+   */
   readonly since: string | null
 }
 
@@ -37,7 +40,8 @@ export async function readPastEvents(engine: Engine, signal: AbortSignal): Promi
 }
 
 /**
- * Streams the events that affect the cluster state, from now or from `since` (an ISO time, inclusive).
+ * Streams the events that affect the cluster state. Starts at `since` (an ISO time, inclusive), or now by
+ * default.
  * `onOpen` is called once Docker starts to respond.
  * @throws AppError `link.lost` if Docker closes the stream
  */

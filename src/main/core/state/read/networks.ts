@@ -5,7 +5,10 @@ import { requestJson } from '../../docker/readRequests.ts'
 import { parseList } from '../../docker/fieldSchemas.ts'
 import { normalizeNetwork } from '../records/networkRecord.ts'
 
-/** All networks the connected manager knows, swarm-scoped first, then by name. GET /networks. */
+/**
+ * Lists all networks on the connected manager (GET /networks). Swarm-scoped networks come first, and each
+ * group is sorted by name.
+ */
 export async function listNetworks(engine: Engine, signal: AbortSignal): Promise<Network[]> {
   const raw = await requestJson(engine, { path: '/networks', about: 'the networks' }, signal)
   return parseList(raw, 'the networks')

@@ -42,7 +42,7 @@ export async function inspectNode(engine: Engine, reference: string, signal: Abo
   const about = `node ${reference}`
   const raw = await requestJson(engine, { path: `/nodes/${encodeURIComponent(reference)}`, about }, signal)
   const node = normalizeNode(raw)
-  // Docker accepts any id prefix, so a mistyped name could otherwise match another node.
+  // Verify the match. Docker accepts any ID prefix, so a mistyped name could match the ID of another node.
   const isMatch = node.id === reference || node.hostname === reference || isIdPrefix(node.id, reference)
   if (!isMatch) throw new AppError('engine.notFound', `There is no ${about}.`)
   return raw

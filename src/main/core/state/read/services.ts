@@ -13,7 +13,7 @@ import { normalizeService } from '../records/serviceRecord.ts'
 import { updateExits, noExits, type Exits } from '../health/restarts.ts'
 import { listTasksOf } from './tasksByService.ts'
 
-/** Restart history and clock from the cluster feed, which Docker's responses do not include. */
+/** Data from the cluster feed that Docker's responses lack: the restart history and the manager's clock. */
 export interface FeedHistory {
   /** Includes tasks that Docker has pruned. */
   exits(serviceId: string): Exits
@@ -67,7 +67,7 @@ export async function inspectService(
   const path = `/services/${encodeURIComponent(reference)}`
   const raw = await requestJson(engine, { path, about: `service ${reference}` }, signal)
   const service = normalizeService(raw)
-  // Docker accepts any id prefix, so a mistyped name could otherwise match another service.
+  // Verify the match. Docker accepts any ID prefix, so a mistyped name could match the ID of another service.
   const isMatch = service.id === reference || service.name === reference || isIdPrefix(service.id, reference)
   if (!isMatch) throw notFound(reference)
   return raw

@@ -9,7 +9,10 @@ import { collectFromServices } from './rawServices.ts'
 import { parseList } from '../../docker/fieldSchemas.ts'
 import { configData, normalizeObject, objectUses } from '../records/objectRecord.ts'
 
-/** Returns a lookup from a secret or config ID to the services that use it now or would use it after a rollback. */
+/**
+ * Finds the services that use each secret or config, by its ID. Includes services that would use it after a
+ * rollback.
+ */
 async function readUses(
   engine: Engine,
   kind: ObjectKind,
@@ -69,7 +72,7 @@ export async function inspectObject(
   const about = `${kind} ${reference}`
   const raw = await requestJson(engine, { path: `/${kind}s/${encodeURIComponent(reference)}`, about }, signal)
   const { id, name } = normalizeObject(kind, raw)
-  // Docker accepts any id prefix, so a mistyped name could otherwise match another object.
+  // Verify the match. Docker accepts any ID prefix, so a mistyped name could match the ID of another object.
   if (id === reference || name === reference || isIdPrefix(id, reference)) return raw
   throw new AppError('engine.notFound', `There is no ${about}.`)
 }

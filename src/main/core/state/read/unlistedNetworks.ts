@@ -1,5 +1,5 @@
-// Resolves networks that services use but GET /networks omits. `host` and `bridge` have swarm-level ids that
-// differ from their ids on each node.
+// Reads networks that services use but that GET /networks does not list. For example, services refer to
+// `host` and `bridge` by swarm-level IDs, which differ from the IDs on each node.
 import type { Engine } from '../../docker/engine.ts'
 import { requestJson } from '../../docker/readRequests.ts'
 

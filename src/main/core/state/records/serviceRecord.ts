@@ -135,7 +135,7 @@ export function normalizeService(raw: unknown): Service {
     mode,
     restart: template?.RestartPolicy?.Condition ?? 'any',
     running,
-    // Docker keeps reporting MaxConcurrent desired tasks for a replicated job that has completed.
+    // After a replicated job has completed, Docker still reports MaxConcurrent as its number of desired tasks.
     desired:
       mode.kind === 'replicated-job'
         ? Math.max(0, Math.min(mode.concurrent, mode.total - completed))
@@ -181,7 +181,7 @@ export function normalizeService(raw: unknown): Service {
 
 const specRecord = z.object({ Spec: z.unknown() })
 
-/** Variables and commands are parsed only for databases, which keeps large swarms fast. */
+/** For speed in large swarms, environment variables and commands are parsed only for database services. */
 function databaseIn({ Spec }: ServiceRecord, raw: unknown): { database?: DatabaseStorage } {
   if (databaseKindOf(Spec.TaskTemplate?.ContainerSpec?.Image ?? '', Spec.Labels) === null) return {}
   const database = databaseStorage(specRecord.parse(raw).Spec)

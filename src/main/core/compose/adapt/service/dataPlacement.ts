@@ -91,8 +91,8 @@ function pin({ context, volumes }: VolumeUser, group: Group, index: number): voi
       : {
           ways: nodes.map((name) => ({ id: name, label: `On ${name}` })),
           way: group.hostname ?? preferred[index % preferred.length] ?? '',
-          // Do not pin by default if the service has several replicas and shares no volume with other services. A
-          // separate volume on each node may be intended, for example as a cache.
+          // By default, pin the service only if it has a single replica or shares a volume with another service.
+          // Multiple replicas may be meant to have a separate volume on each node, for example as a cache.
           on: others.length > 0 || hasSingleReplica(context),
         }),
     at: valueOf(node, 'volumes'),

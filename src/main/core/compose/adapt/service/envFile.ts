@@ -36,7 +36,10 @@ interface EnvFileCopy {
   readonly text: string
 }
 
-/** Compose strips quotes and comments and interpolates variables. A stack reads each line literally. */
+/**
+ * Compose strips quotes and comments from env files, and interpolates variables. `docker stack deploy` reads
+ * each line literally.
+ */
 function values(context: RuleContext): void {
   const { node, stack } = context
   const entry = valueOf(node, 'env_file')
@@ -170,10 +173,13 @@ function adaptLongSyntax(context: RuleContext): void {
   else setKey(node, 'env_file', list(kept.map(plainScalar)))
 }
 
-// Converts an env file from Compose syntax (quotes, comments, `export`, variables) to the syntax of
-// `docker stack deploy`, in which everything after the = is the value.
+// Converts an env file from Compose syntax to the syntax of `docker stack deploy`. Compose supports quotes,
+// comments, `export` and variables. `docker stack deploy` treats everything after the = as the value.
 
-/** Variables set by a service's env files so far, with `$` escaped as in a stack file. Later files win. */
+/**
+ * The variables from the env files that have been read so far. Later files override earlier ones. `$` is
+ * escaped as in a stack file.
+ */
 interface EnvState {
   readonly values: Map<string, string>
   /** Values that contain `${NAME}`, which a stack's env file cannot express. */

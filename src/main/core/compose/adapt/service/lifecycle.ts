@@ -97,7 +97,10 @@ function adaptRestart(context: RuleContext): void {
   if (policy.attempts !== null) setKey(to, 'max_attempts', plainScalar(policy.attempts))
 }
 
-/** `unless-stopped` and `always` are valid for `restart`, but Swarm rejects them as a condition. */
+/**
+ * Compose accepts `unless-stopped` and `always` for `restart`. Swarm rejects both in
+ * `restart_policy.condition`.
+ */
 function adaptRestartCondition(context: RuleContext): void {
   const policy = mapIn(context.node, 'deploy', 'restart_policy')
   const value = expandVariables(context, textIn(policy, 'condition') ?? '')

@@ -193,7 +193,8 @@ function adaptVpnClient(context: RuleContext, key: string, vpn: string): void {
   dropKey(node, key)
   if (way !== 'open') setKey(ensureMap(node, 'deploy'), 'replicas', plainScalar('0'))
   const owner = stack.services.get(vpn)?.find((part) => hasKey(part.node, 'ports'))
-  // If several services use the VPN service, leave its ports in place, because they could belong to any of them.
+  // If several services share the VPN service's network, do not move its ports. The ports could belong to any
+  // of those services.
   if (owner === undefined || (stack.networkSharers.get(vpn)?.size ?? 0) > 1 || hasKey(node, 'ports')) return
   const ports = seqIn(owner.node, 'ports')
   if (ports === null) return
@@ -272,7 +273,7 @@ function networksOf(node: YAMLMap): readonly string[] {
   return isSeq(value) ? value.items.map((item) => textOf(item) ?? '') : []
 }
 
-/** Adds the alias on all of the merged service's networks, or on the default network if it has none. */
+/** Adds the alias on every network that the service uses in any file. Falls back to the default network. */
 function addAlias(context: RuleContext, alias: string): void {
   const definitions = definitionsOf(context)
   const names = new Set(definitions.flatMap(({ node }) => networksOf(node)))

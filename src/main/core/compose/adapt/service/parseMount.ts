@@ -17,7 +17,10 @@ export function resolveMount(context: RuleContext, item: unknown): Mount | null 
   return mount === null ? null : { ...mount, source: expandPath(context, mount.source) }
 }
 
-/** Returns null if the mount has no source, or uses the long syntax and is not a bind mount. */
+/**
+ * Returns null for a mount without a source. Also returns null for a long-syntax mount that is not a bind
+ * mount.
+ */
 export function parseMount(item: unknown): Mount | null {
   if (isMap(item)) {
     const source = textIn(item, 'source') ?? textIn(item, 'src')

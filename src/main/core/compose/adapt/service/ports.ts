@@ -82,7 +82,10 @@ export function adaptPort(context: RuleContext, item: unknown, index: number): r
   return [item]
 }
 
-/** Splits a port mapping. Expands variables only if a value contains a colon, as in `${WEB:-127.0.0.1:8080}:80`. */
+/**
+ * Splits a port mapping at its colons. Variables are expanded only if their value contains a colon, as in
+ * `${WEB:-127.0.0.1:8080}:80`.
+ */
 function splitPort(context: RuleContext, text: string): readonly string[] {
   const [raw, expanded] = [text.split(colon), expandVariables(context, text).split(colon)]
   return raw.length < 3 && expanded.length === 3 ? expanded : raw

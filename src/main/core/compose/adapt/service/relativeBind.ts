@@ -22,8 +22,8 @@ import {
 import { resolveMount, parseMount, targetOf, type Mount } from './parseMount.ts'
 
 /**
- * When files are merged, the last mount for a target wins. A relative bind mount may become a config, which
- * does not take part in that merge, so the earlier mount is removed here.
+ * Removes mounts that a later file overrides. Normally, the last mount for a target wins when files are
+ * merged. But if that mount is converted to a config, it no longer overrides the earlier mount.
  */
 export function dropOverriddenMounts(context: RuleContext): void {
   const { node } = context
@@ -241,7 +241,10 @@ function kindOf({ path, text }: StackFile): 'configs' | 'secrets' {
 const areSecrets = (files: readonly StackFile[]): boolean =>
   files.length > 0 && files.every((file) => kindOf(file) === 'secrets')
 
-/** False for a folder that contains Compose files, because storing the project folder would expose its `.env` file. */
+/**
+ * Returns false if the folder contains Compose files. Such a folder is the project folder, and storing it in
+ * the swarm would expose its `.env` file.
+ */
 const canStoreInSwarm = ({ stack }: RuleContext, files: readonly StackFile[]): boolean =>
   files.length > 0 &&
   files.length <= MAX_FILES &&

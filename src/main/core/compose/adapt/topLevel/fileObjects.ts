@@ -52,8 +52,9 @@ function content(context: RuleContext, kind: 'secrets' | 'configs', name: string
 const variablePattern = /\$(?:\$|[A-Za-z_]\w*|\{(?:[^{}]|\{[^{}]*\})*\})/g
 
 /**
- * Interpolates as Compose would, because config files are not interpolated at deploy time. If a variable is
- * unset, or is a stack variable that may hold a secret, it is left as written and returned in `unresolved`.
+ * Interpolates variables as Compose would, because config files are not interpolated at deploy time.
+ * Unset variables are not replaced. Neither are stack variables that may hold a secret. Both kinds are
+ * returned in `unresolved`.
  */
 function interpolateContent(
   { stack }: RuleContext,

@@ -30,7 +30,10 @@ function inclusionsOf(value: unknown, base: string): readonly Inclusion[] {
   })
 }
 
-/** As in Compose, later env files override earlier ones, and the including file's variables override both. */
+/**
+ * As in Compose, later env files override earlier ones. The variables of the including file override all env
+ * files.
+ */
 function variablesFor(
   { file, stack }: RuleContext,
   envFiles: readonly string[],
@@ -47,8 +50,8 @@ function variablesFor(
 }
 
 /**
- * Stacks have no per-file variables, so this writes the values of an included file's variables into that file
- * as `${NAME:-value}` defaults. Secret values are skipped.
+ * Stacks have no per-file variables. This function therefore writes each variable's value into the included
+ * file as a default: `${NAME:-value}`. Secret values are skipped.
  */
 export function inlineIncludedVariables(context: RuleContext): void {
   const { file, stack, node } = context

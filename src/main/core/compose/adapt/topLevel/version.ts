@@ -3,7 +3,7 @@ import { isMap, isNode, Pair } from 'yaml'
 import type { RuleContext } from '../ruleContext.ts'
 import { hasKey, mapIn, pairOf, quoted, textOf, plainScalar } from '../yamlNodes.ts'
 
-/** A Swarm-compatible file keeps its version unless a change requires a later one. */
+/** A Swarm-compatible file keeps its format version, unless an adaptation requires a newer version. */
 export function adaptVersions(
   files: readonly RuleContext[],
   services: readonly RuleContext[],

@@ -1,4 +1,4 @@
-// Adapts named volumes, which are separate on each node unless they are on a network share.
+// Adapts named volumes. In a swarm, each node has its own copy of a volume, unless it is on a network share.
 import { pathOnNodes } from '../names.ts'
 import { expandVariables, expandPath, type RuleContext } from '../ruleContext.ts'
 import { passwordHint, findSavedShare, shareVolume, shareChoices } from '../shares.ts'
