@@ -1,5 +1,5 @@
-// The entry point of the browser host, which serves the application over HTTP in plain Node.js without
-// Electron. It is for servers without a display, scripts and end-to-end tests.
+// The entry point of the browser host, which serves Swarmdeck over HTTP. It runs in plain Node.js without
+// Electron. Use it for scripts, end-to-end tests and servers that have no display.
 import './core/platform/v8MemoryFlags.ts'
 import { homedir, hostname, networkInterfaces } from 'node:os'
 import { resolve } from 'node:path'

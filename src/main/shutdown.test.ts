@@ -1,4 +1,5 @@
-// Closing the app while work is running, on the demo swarm. backups/quit.lab.ts covers signals and real containers.
+// Tests closing the app while work is running on the demo swarm. See backups/quit.lab.ts for tests with
+// signals and real containers.
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

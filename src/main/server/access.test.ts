@@ -1,5 +1,5 @@
-// Tests what personal access tokens allow for each role, cluster scope and stack scope, over real HTTP and
-// WebSocket connections to the demo swarm.
+// Tests the permissions of access tokens by role, cluster scope and stack scope. The tests use real HTTP
+// and WebSocket connections and the demo swarm.
 import { existsSync, readFileSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { WebSocket } from 'ws'

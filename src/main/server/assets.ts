@@ -1,5 +1,5 @@
-// Serves the built renderer from a fixed table. Request paths are looked up and never joined to a folder,
-// which rules out path traversal.
+// Serves the renderer's build output from a fixed table of files. A request path is only used as a key in
+// that table, which prevents path traversal.
 import { readdirSync, readFileSync } from 'node:fs'
 import { extname, join } from 'node:path'
 import { relativePosixPath } from '../core/platform/paths.ts'
@@ -27,8 +27,9 @@ const contentTypes: Readonly<Record<string, string>> = {
 }
 
 /**
- * Indexes the built renderer's folder and throws if it has no index.html. By default the files are read up
- * front, so that a server keeps working while an upgrade replaces them. With `lazy`, each request reads its file.
+ * Indexes the renderer's build folder and throws if it has no index.html. By default, the files are loaded
+ * into memory, so the server keeps working while an upgrade replaces them. If `lazy` is set, each request
+ * reads its file from disk.
  */
 export function loadAssets(folder: string, { lazy = false } = {}): Assets {
   const files = new Map<string, () => Asset>()

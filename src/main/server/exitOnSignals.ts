@@ -1,4 +1,5 @@
-// How the browser host exits on SIGTERM, SIGINT and SIGHUP: it cancels running work and waits for the cleanup.
+// Handles SIGTERM, SIGINT and SIGHUP in the web server. It cancels running work and waits for the cleanup
+// before exiting.
 import { constants } from 'node:os'
 import { setTimeout as delay } from 'node:timers/promises'
 import { SHUTDOWN_TIMEOUT_MS, type Log } from '../core/deps.ts'
@@ -16,7 +17,10 @@ interface Host {
   readonly print: (message: string) => void
 }
 
-/** One Ctrl+C can arrive twice: from the terminal, and forwarded by a parent such as npm. */
+/**
+ * A single Ctrl+C can deliver two signals. The terminal sends one, and a parent process such as npm
+ * forwards another.
+ */
 const DUPLICATE_SIGNAL_WINDOW_MS = 1_000
 const SERVER_CLOSE_TIMEOUT_MS = 1_800
 

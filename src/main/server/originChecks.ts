@@ -1,5 +1,6 @@
-// Host and Origin checks for the browser host. Another website can make a browser send requests here, either
-// cross-origin or by pointing its own name at this computer (DNS rebinding). The checks block both attacks.
+// Checks the Host and Origin headers of requests to the web server. A malicious website can make a browser
+// send cross-origin requests to this server. It can also point its own domain at this computer (DNS
+// rebinding). These checks block both attacks.
 import { isIP } from 'node:net'
 
 const loopback = new Set(['127.0.0.1', 'localhost', '::1'])
@@ -7,7 +8,8 @@ const loopback = new Set(['127.0.0.1', 'localhost', '::1'])
 export const isLoopback = (listen: string): boolean => loopback.has(listen) || listen.startsWith('127.')
 
 /**
- * Allows loopback names and the names in `names`, plus any IP address if the server is not bound to loopback.
+ * Allows loopback hostnames and the hostnames in `names`. If the server is not bound to loopback, any IP
+ * address is allowed too.
  * The port is ignored, because a tunnel may use a different one.
  */
 export function isHostAllowed(
@@ -21,7 +23,10 @@ export function isHostAllowed(
   return !isLoopback(listen) && isIP(name) !== 0
 }
 
-/** An Origin must match the Host. Requests without one, such as those from scripts, are allowed. */
+/**
+ * The Origin header must match the Host header. A request without an Origin, such as one from a script, is
+ * allowed.
+ */
 export function isOriginAllowed(origin: string | undefined, host: string | undefined): boolean {
   if (origin === undefined) return true
   return URL.canParse(origin) && host !== undefined && new URL(origin).host === host.toLowerCase()

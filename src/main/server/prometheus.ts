@@ -71,7 +71,8 @@ export async function scrape(
       }
     }),
   )
-  // Read resource usage for a limited number of clusters, because it needs an open connection to every node.
+  // Limit how many clusters report resource usage, because reading it requires an open connection to every
+  // node.
   const sizes = new Map(
     summaries.flatMap(({ id, statistics }) => (statistics === null ? [] : [[id, statistics.nodes.total]])),
   )
@@ -130,7 +131,10 @@ export function* formatPrometheus(all: readonly ScrapeResult[]): SliceableWork<s
       (read) => read.services,
       getValue,
     )
-  /** One sample per node and possible value: 1 for the current value, 0 for the others. */
+  /**
+   * Exports an enum as one sample per node and enum value. The sample is 1 for the node's current value and
+   * 0 otherwise.
+   */
   const nodeEnum = <T extends string>(
     label: string,
     all: readonly T[],

@@ -1,5 +1,6 @@
-// The browser host's HTTP server: pages, WebSockets, REST and metrics on one port. Every request needs a valid
-// Host and Origin, and everything except pages needs a token. Git webhooks are checked by signature instead.
+// Swarmdeck's web server. It serves pages, WebSockets, REST and metrics on one port. Every request needs
+// valid Host and Origin headers. Everything except pages also needs a token. Git webhooks are verified by
+// their signature instead.
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { hostname } from 'node:os'
 import { contract, type Handlers } from '../../shared/contract/index.ts'
@@ -141,8 +142,8 @@ function servePage(
     response.setHeader('allow', 'GET, HEAD')
     return sendError(response, new AppError('rest.methodNotAllowed', `${path} supports only GET and HEAD.`))
   }
-  // Redirect a first visit to the start page; browsers keep the #token fragment across the redirect. A reload,
-  // which browsers mark with Cache-Control, stays on its page.
+  // Redirect a first visit to the start page. Browsers keep the #token fragment across the redirect. Do not
+  // redirect a reload, which can be recognized by its Cache-Control header.
   const isFirstVisit = request.url === '/' && request.headers['cache-control'] === undefined
   if (isFirstVisit && startPage !== undefined) {
     const location = `/?page=${encodeURIComponent(startPage)}`
@@ -176,7 +177,7 @@ const tokenError = (presentedToken: string | null): AppError =>
     },
   )
 
-/** Describes the client for the list of people, such as `Firefox from 10.20.0.40`. */
+/** Describes the client of a session for display, such as `Firefox from 10.20.0.40`. */
 function describeClient({ headers, socket }: IncomingMessage): string {
   const agent = headers['user-agent'] ?? ''
   const browsers = { Edge: /\bEdg\//, Firefox: /\bFirefox\//, Chrome: /Chrome\//, Safari: /\bSafari\// }

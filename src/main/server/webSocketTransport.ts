@@ -17,7 +17,8 @@ export interface WebSocketTransports {
 }
 
 /**
- * @param authenticate returns null for an invalid token; its `disconnect` argument closes the connection
+ * @param authenticate returns null for an invalid token. It receives a `disconnect` function that closes
+ * the connection.
  * @param onConnect called for each new connection, with the session from `authenticate`
  */
 export function acceptWebSocketTransports<Session extends { readonly leave: () => void }>(

@@ -1,5 +1,6 @@
-// Handles `POST /hooks/CLUSTER` from Git servers. It needs no token and accepts any Host header, so that a reverse
-// proxy can publish just this path. This is safe because requests are signed and make no changes directly.
+// Handles `POST /hooks/CLUSTER` from Git servers. The route needs no token and accepts any Host header, so
+// a reverse proxy can expose just this path. This is safe because requests are signed and never change the
+// cluster directly.
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { AppError } from '../../shared/errors.ts'
 import { sendData, sendError } from './rest/response.ts'

@@ -1,4 +1,5 @@
-// Selects the Swarmdeck instance that the window shows: the local one or the always-on host. The choice survives restarts.
+// Selects which Swarmdeck instance the window shows. It is either the local instance or the always-on
+// host, an instance that runs on a server. The choice is saved across restarts.
 import { createContext, useContext } from 'react'
 import type { Client } from '../../shared/contract/index.ts'
 import type { AppErrorData } from '../../shared/errors.ts'
@@ -46,8 +47,8 @@ interface Page extends Pick<Window, 'localStorage' | 'addEventListener'> {
 }
 
 /**
- * Returns this window's selected host, which session storage preserves across reloads. A new window falls
- * back to local storage, which holds the selection of the most recently used window.
+ * Returns the host that this window shows. Session storage keeps the selection across reloads. A new
+ * window reads local storage instead, which has the selection from the most recently used window.
  */
 export function restoreSelectedHost(page: Page): string | null {
   const name = (page.sessionStorage.getItem(STORAGE_KEY) ?? page.localStorage.getItem(STORAGE_KEY)) || null
@@ -64,7 +65,7 @@ function saveAsDefaultHost({ localStorage, sessionStorage }: Page): void {
 }
 
 /**
- * Saves the page to restore when switching back.
+ * Saves the current page, so that it reopens when the user switches back to this host.
  * @param host null for this computer
  */
 export const rememberPage = (host: string | null, path: string): void =>

@@ -1,4 +1,5 @@
-// URL builders for every page. Services and stacks are identified by name, and nodes by ID because hostnames are not unique.
+// Builds the URL of every page. URLs identify services and stacks by name. They identify nodes by ID,
+// because hostnames are not unique.
 export const address = {
   welcome: '/',
   settings: '/settings',
@@ -23,7 +24,10 @@ export const address = {
   /** @param at the time of the change to show, in epoch milliseconds */
   serviceHistory: (connectionId: string, service: string, at: number) =>
     `${clusterPath(connectionId, 'services', service, 'history')}?at=${at}`,
-  /** `task` is a task ID, or a slot number (a node ID for global services) to show that slot's current task. */
+  /**
+   * `task` is a task ID or a slot number. A slot number shows the current task in that slot. For a global
+   * service, use a node ID as the slot.
+   */
   task: (connectionId: string, service: string, task: string, tab?: string) =>
     clusterPath(connectionId, 'services', service, 'tasks', task, ...(tab === undefined ? [] : [tab])),
   editService: (connectionId: string, service: string) =>

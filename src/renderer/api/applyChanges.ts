@@ -24,7 +24,10 @@ export interface ClusterObjects {
   readonly tasksByNode: ReadonlyMap<string, readonly Task[]>
 }
 
-/** Pages render `shown`. After a reset, `next` collects the new data and replaces `shown` once it is complete. */
+/**
+ * Pages render the `shown` snapshot. After the stream resets, new data is collected in `next`, which
+ * replaces `shown` once it has fully loaded.
+ */
 export interface SnapshotState {
   readonly shown: ClusterObjects
   readonly next: ClusterObjects | null
@@ -58,8 +61,8 @@ export const emptySnapshot: SnapshotState = {
 }
 
 /**
- * Applies changes, oldest first. After a reset, the old snapshot stays in `shown` with its `asOf` time until the new one
- * is complete, so that a reconnect never empties the page.
+ * Applies changes, oldest first. After the stream resets, `shown` keeps the old snapshot and its `asOf`
+ * time until the new snapshot has loaded. A reconnect therefore never empties the page.
  */
 export function applyChanges(state: SnapshotState, changes: readonly ClusterChange[]): SnapshotState {
   return joined(changes).reduce(applyChange, state)

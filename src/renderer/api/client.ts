@@ -1,5 +1,5 @@
-// The renderer's typed RPC client. It survives disconnects: open requests fail with `rpc.disconnected`, and later requests
-// use the next connection.
+// The renderer's typed RPC client. If the connection drops, pending requests fail with `rpc.disconnected`.
+// Later requests are sent after the client reconnects.
 import { contract, type Client } from '../../shared/contract/index.ts'
 import type { Method, Stream } from '../../shared/contract/define.ts'
 import { desktopContract } from '../../shared/contract/desktop.ts'

@@ -1,5 +1,5 @@
-// The live state of one cluster. It subscribes to `cluster.watch` while in use and for a while afterward, so that switching
-// between clusters does not reload everything.
+// Holds the live state of one cluster. The store subscribes to `cluster.watch` while it is in use. It
+// stays subscribed for a while afterward, so that switching between clusters does not reload everything.
 import type { AppErrorData } from '../../shared/errors.ts'
 import type { ClusterChange } from '../../shared/model/cluster.ts'
 import type { Connection, LinkState } from '../../shared/model/connection.ts'
@@ -69,7 +69,8 @@ export function createClusterStore(deps: ClusterStoreDeps): ClusterStore {
   const unsubscribeTransport = wire.subscribe(publish)
 
   function buildSnapshot(): ClusterSnapshot {
-    // Prefer the connection state from the stream, which matches the data. Fall back to the connection list.
+    // Prefer the connection state from the cluster stream, because it is consistent with the cluster data.
+    // Fall back to the state in the connection list.
     const link = stopFollowing === null ? listedLink : (state.link ?? listedLink)
     const problem = state.problem ?? streamError
     return {

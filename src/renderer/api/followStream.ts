@@ -9,7 +9,10 @@ export interface FollowOptions<T> {
   readonly open: (signal: AbortSignal) => AsyncIterable<T>
   /** If this returns a promise, the next item waits for it. */
   readonly onItem: (item: T) => void | Promise<void>
-  /** Called with each stream error, and with null after recovery. Disconnects appear only in the transport status. */
+  /**
+   * Called with each stream error, and with null once the stream recovers. It is not called for disconnects,
+   * which the transport status reports.
+   */
   readonly onError?: (error: AppErrorData | null) => void
   readonly wire: LiveValue<TransportStatus>
 }

@@ -87,7 +87,8 @@ export function createLiveApi(
       store.close()
       metrics.delete(key)
     }
-    // The list is resent on every connection state change, but only changes to saved data invalidate these queries.
+    // The connection list is sent again whenever a connection's state changes. Invalidate these queries only
+    // if the saved settings changed.
     const saved = JSON.stringify(list.map((each) => each.connection))
     if (saved !== lastSaved) {
       lastSaved = saved

@@ -1,4 +1,5 @@
-// Hooks for the current cluster's metrics. Components that request the same task scope share one stream.
+// Hooks for the current cluster's metrics. Components that request metrics for the same tasks share one
+// stream.
 import { useApi } from './ApiProvider.tsx'
 import type { TaskScope } from '../../shared/model/metrics.ts'
 import { useConnectionId, useLiveValue } from './cluster.ts'
@@ -15,6 +16,9 @@ const useMetricsStore = (tasksOf: TaskScope | null): MetricsStore =>
 export const useMetrics = (tasksOf: TaskScope | null = null): LiveMetrics =>
   useLiveValue(useMetricsStore(tasksOf))
 
-/** For sorting tables. Updates at most every 10 s so that rows do not jump, and does not re-render the caller. */
+/**
+ * Returns metrics for sorting tables. They update at most every 10 s, so that rows do not jump. An update
+ * does not re-render the calling component.
+ */
 export const useThrottledMetrics = (tasksOf: TaskScope | null = null): ThrottledMetrics =>
   useMetricsStore(tasksOf).throttled

@@ -87,7 +87,10 @@ export const nodeUpdatesQuery = (client: Client, connectionId: string, id: strin
     refetchInterval: 10_000,
   })
 
-/** The predicted impact of this node failing. Polled, because changes to other nodes do not invalidate the query. */
+/**
+ * Predicts what happens if this node fails. The query is polled, because changes to other nodes do not
+ * invalidate it.
+ */
 export const nodeFailureQuery = (client: Client, connectionId: string, id: string) =>
   queryOptions({
     queryKey: [...keys.node(connectionId, id), 'failure'],

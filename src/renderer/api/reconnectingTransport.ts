@@ -38,7 +38,8 @@ export function createReconnectingTransport(open: TransportOpener): Reconnecting
       try {
         const transport = await open(stop.signal)
         waitMs = INITIAL_RETRY_DELAY_MS
-        // Registered before the channel's listener, so that the status is already updated when pending calls fail.
+        // Register this listener before the RPC channel registers its own, so that the status is updated before
+        // pending calls fail.
         const broken = new Promise<void>((resolve) => transport.onClose(() => resolve(markLost(waitMs))))
         stop.signal.addEventListener('abort', () => transport.close(), { once: true })
         channel = openChannel(transport)

@@ -5,7 +5,10 @@ import { TransportListeners } from '../../shared/rpc/transport.ts'
 import { errorData } from './followStream.ts'
 import type { TransportOpener } from './transport.ts'
 
-/** Includes `port.closed` and `host.otherVersion`, which occur while the always-on host restarts or updates. */
+/**
+ * Transient errors include `port.closed` and `host.otherVersion`. Both occur while the always-on host
+ * restarts or updates.
+ */
 const isTransient = ({ code, retryable }: AppError): boolean =>
   retryable || code === 'port.closed' || code === 'host.otherVersion'
 

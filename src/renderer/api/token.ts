@@ -1,5 +1,6 @@
-// The browser host's token arrives in the URL fragment (`#token=…`), which is never sent to a server. It is moved to local
-// storage so that other tabs can use it. A cookie would be shared with every other port on this host and sent automatically.
+// In a browser, the access token arrives in the URL fragment (`#token=…`), which is never sent to a
+// server. The token is moved to local storage, so that other tabs can use it. A cookie is not used,
+// because the browser would automatically send it to every port on this host.
 const key = 'swarmdeck.token'
 
 /**

@@ -3,7 +3,10 @@ import { useQuery } from '@tanstack/react-query'
 import { useClient } from './ApiProvider.tsx'
 import { backgroundQuery } from './queries.ts'
 
-/** Returns the name of the process that runs background jobs, such as `the browser host`. Null if no other process runs them. */
+/**
+ * If another Swarmdeck process runs the background jobs, returns its name, such as `the browser host`.
+ * Otherwise, returns null.
+ */
 export function useBackgroundJobOwner(): string | null {
   const { data } = useQuery(backgroundQuery(useClient()))
   if (data === undefined || data.here || data.by === null) return null

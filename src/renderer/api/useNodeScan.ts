@@ -1,4 +1,5 @@
-// Collects data from every node: on mount, periodically, and after actions that change it.
+// Collects data from every node. A scan runs when the component mounts, at an interval, and after any
+// action that changes the data.
 import { useEffect, useState } from 'react'
 import type { AppErrorData } from '../../shared/errors.ts'
 import type { Client } from '../../shared/contract/index.ts'
@@ -48,7 +49,8 @@ export function useNodeScan<T extends { readonly ended: boolean }>({
     )
     .map(({ id }) => id)
     .join()
-  // Changes after a manual refresh or a finished action, which reruns the effect and starts a new scan.
+  // This value changes after a manual refresh or a finished action. The effect then reruns and starts a new
+  // scan.
   const trigger = `${refreshCount} ${finishedActionIds}`
   useEffect(() => {
     const stop = new AbortController()

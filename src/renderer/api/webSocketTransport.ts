@@ -1,4 +1,5 @@
-// The transport to the browser host. The token is sent as a subprotocol, because URLs end up in logs.
+// The WebSocket transport to Swarmdeck's web server. The token is sent as a subprotocol, because URLs end
+// up in logs.
 import { AppError } from '../../shared/errors.ts'
 import { TransportListeners, type RpcTransport } from '../../shared/rpc/transport.ts'
 

@@ -1,5 +1,6 @@
-// The renderer's `zod` alias (see electron.vite.config.ts). It disables schema compilation with `new Function`, which
-// violates the content security policy. An alias is needed because code splitting does not preserve import order.
+// The renderer imports this module in place of `zod` (see the alias in electron.vite.config.ts). It stops
+// zod from compiling schemas with `new Function`, which the content security policy forbids. A plain
+// import could run too late, because code splitting does not preserve import order.
 import { z } from 'zod/v4'
 
 z.config({ jitless: true })

@@ -1,4 +1,4 @@
-// Removing or draining several nodes, and quorum checks just after a manager has died.
+// Tests removing and draining several nodes. Also tests the quorum checks just after a manager has died.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import { formatOperation } from '../../../testing/lab/labApp.ts'
@@ -31,7 +31,8 @@ describe.skipIf(!canStartLab)('a swarm that loses nodes, on the lab', () => {
   })
 
   it('reports a removal that was interrupted after the demotion, and can undo it', async () => {
-    // Trust all host keys first. Otherwise the Swarmdeck process that this test kills could connect only to node1.
+    // This test starts a Swarmdeck process and later kills it. Trust all host keys first, or that process
+    // could connect only to node1.
     const before = await startLabInstance(lab, folder)
     await before.connect('node1')
     await before.close()

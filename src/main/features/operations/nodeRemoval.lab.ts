@@ -1,5 +1,5 @@
-// Removes live, dead and dying nodes from a real swarm. Each result is checked on the node itself, which
-// rejoins afterward.
+// Removes nodes from a real swarm while they are running, down or going down. Each test checks the result
+// on the removed node, then joins the node to the swarm again.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { addressOfNode, hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'

@@ -1,4 +1,5 @@
-// Tests every way to set a secret's value, with an engine that accepts it and one that echoes it in an error.
+// Tests every way to set a secret's value. One fake engine accepts the value, and another echoes it in an
+// error.
 // The value must not appear in any response, operation, audit entry, log line or file.
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'

@@ -1,4 +1,5 @@
-// Streams the full operation list, then the changes. Changes are merged for a slow consumer.
+// Streams the full list of operations, then each change to the list. If the consumer is slow, pending
+// changes are merged.
 import type { CoalescedSource } from '../../../shared/contract/index.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { watchChanges } from '../../core/jobs/watchChanges.ts'

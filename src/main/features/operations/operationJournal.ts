@@ -1,5 +1,5 @@
-// The `unfinished_operations` table journals multi-step operations while they run. After a crash, the next
-// start reports the remaining rows to the user.
+// The `unfinished_operations` table has a row for each running multi-step operation. When Swarmdeck starts
+// after a crash, it reports the remaining rows as interrupted operations.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import { operation, withoutCommandOutput, type Operation } from '../../../shared/model/operation.ts'

@@ -103,8 +103,9 @@ export class OperationList implements Listed {
   }
 
   /**
-   * Stops tracking the operation. A change that Docker accepted continues in the cluster. A multi-step operation stops after
-   * its current step and then reports its state. `atOnce` marks it as stopped immediately, for shutdown.
+   * Stops tracking the operation. Docker still completes any change that it has accepted. A multi-step
+   * operation finishes its current step, then stops and reports its state.
+   * During shutdown, pass `atOnce` to mark a multi-step operation as stopped immediately.
    */
   detach(id: string, { atOnce = false, reason }: { atOnce?: boolean; reason?: unknown } = {}): Operation {
     const { progress, ending, state } = this.get(id)

@@ -64,7 +64,10 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
     )
   }
 
-  /** Creates a service that stops and converges quickly. Uses the CLI, because drafts have no stop grace period. */
+  /**
+   * Creates a service that stops and converges quickly. This uses the Docker CLI, because Swarmdeck's create
+   * action cannot set a stop grace period.
+   */
   function createService(name: string, ...flags: string[]): void {
     docker(
       'service',
@@ -155,7 +158,8 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
     await expectConverged({ kind: 'service.create', draft })
     const ours = specOf('act-full')
     const [command = ''] = commandLine({ kind: 'service.create', draft: { ...draft, name: 'act-twin' } })
-    // Compare only the spec of the duplicate service. It cannot run, because the first service uses its host port.
+    // The duplicate service cannot start, because the original already uses the host port. Compare only the
+    // specs.
     onNode(1, 'sh', '-c', command.replace('service create', 'service create --detach'))
     expect({ ...ours, Name: 'act-twin' }).toEqual(specOf('act-twin'))
     expect(JSON.stringify(ours)).toContain(network)

@@ -48,8 +48,9 @@ interface OperationsDeps {
 }
 
 /**
- * Timeout for Docker to accept or reject an action. It may need to contact a registry. Also, after admitting a
- * manager, the leader can stall for a minute, step down and still apply the change (Engine 20.10 on a busy host).
+ * How long to wait for Docker to accept or reject an action. The timeout is long because Docker may need
+ * to contact a registry. Also, the leader can stall for a minute after a manager joins. It may then step
+ * down and still apply the change (seen with Docker 20.10 on a busy host).
  */
 const ACCEPT_TIMEOUT_MS = 100_000
 /** The delay allowed between Docker applying a change and responding to the request. */
@@ -83,8 +84,9 @@ export class Operations {
   }
 
   /**
-   * Resolves once Docker has accepted the action, and tracks its progress in the background. A rejection is thrown and
-   * audited as `refused`. Errors: `connection.readOnly`, `connection.notConnected`, and those of the action.
+   * Resolves once Docker has accepted the action, then tracks its progress in the background. If the action
+   * is rejected, this method throws and the audit log records `refused`.
+   * Errors: `connection.readOnly`, `connection.notConnected`, and any error from the action.
    */
   async run(connectionId: string, action: Action, caller: Caller): Promise<Operation> {
     const { clusters, work } = this.#deps
@@ -117,7 +119,8 @@ export class Operations {
         detail,
       })
     }
-    // Closing a page must not cancel a change that was sent. Only the timeout or shutdown does.
+    // Closing a page must not cancel a request that was already sent to Docker. The request is canceled only
+    // if it times out or Swarmdeck shuts down.
     const signal = AbortSignal.any([this.#stopAccepting.signal, AbortSignal.timeout(ACCEPT_TIMEOUT_MS)])
     const scaledServices = new ScaledServices()
     let accepted: AcceptedAction
@@ -248,7 +251,7 @@ export class Operations {
   }
 
   /**
-   * Abandons operations that are still running; the crash journal keeps them for the next start.
+   * Abandons the running operations. They stay in the journal, which Swarmdeck reads at its next start.
    * @returns one sentence for each temporary change that shutdown did not revert
    */
   close(): readonly string[] {
@@ -283,7 +286,7 @@ export class Operations {
     const detail = describeOutcome(operation, reverted === null ? leftovers : [reverted, ...leftovers])
     audit.settle(active.auditId, state === 'running' ? 'stopped' : state, detail)
     if (leftovers.length > 0) return
-    // Keep the journal entry, so that the next start can offer to undo a drain or demotion.
+    // Keep the journal entry, so that Swarmdeck can offer to undo the drain or demotion after it restarts.
     if (state === 'stopped' && emptiesNode(operation))
       this.#tryWrite(() => unfinished.note(operation, active.user))
     else this.#tryWrite(() => unfinished.forget(id))
@@ -416,7 +419,10 @@ export class Operations {
     this.#list.update(id, urls === null ? status : { ...status, log: [...status.log, urls] })
   }
 
-  /** Finds a later Swarmdeck operation on the same service or stack, to distinguish its changes from external changes. */
+  /**
+   * Finds a later operation on the same service or stack. This shows whether a newer change came from
+   * Swarmdeck or from another tool.
+   */
   async #findSuperseding(id: string): Promise<Operation | null> {
     // A poll can see a change before Docker has responded to the request that made it.
     await pause(RESPONSE_GRACE_MS)

@@ -1,4 +1,4 @@
-// The last log line of a finished deploy: the URLs of its domains and published ports.
+// Builds the last log line of a deploy, which lists the URLs of the domains and published ports.
 import type { Action } from '../../../shared/actions/index.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { portAddress } from '../../../shared/network/portAddress.ts'

@@ -1,4 +1,4 @@
-// Tests quitting during different kinds of work on the demo swarm, and the state after the next start.
+// Quits Swarmdeck during different kinds of work on the demo swarm, then restarts it and checks the state.
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,4 +1,5 @@
-// Tracks a multi-step operation's temporary changes, so that shutdown can verify the cleanup and report leftovers.
+// Tracks the temporary changes that a multi-step operation makes. On shutdown, Swarmdeck verifies that
+// they were reverted and reports any that remain.
 import { AppError } from '../../../shared/errors.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { pause } from '../../../shared/util/pause.ts'
@@ -45,8 +46,9 @@ export interface Cleanup extends Pick<AcceptedAction, 'leftovers' | 'revertOnQui
 }
 
 /**
- * Runs after the steps have ended. Retries while the cluster is unreachable, until `signal` aborts.
- * @returns a sentence for the audit log if it reverted something
+ * Finishes the cleanup after the operation's steps have ended. If the cluster is unreachable, it retries
+ * until `signal` aborts.
+ * @returns a sentence for the audit log if a change was reverted
  */
 export async function finishCleanup(
   { scaled, revertOnQuit }: Cleanup,

@@ -1,5 +1,5 @@
-// Removes temporary placement constraints (pins) that a crash, cancellation or failed start left behind, once
-// the service is running again.
+// A crash, a cancellation or a failed start can leave a temporary placement constraint (a pin) on a
+// service. This module removes the constraint once the service is running again.
 import type { Log } from '../../core/deps.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import { checkPin, removePin, removePinCommand, type PinStore } from '../storage/index.ts'

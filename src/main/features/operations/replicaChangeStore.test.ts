@@ -32,7 +32,7 @@ afterEach(() => {
   rmSync(folder, { recursive: true, force: true })
 })
 
-/** The store as a later process sees it. `isAlive`: whether the earlier process is still running. */
+/** Opens the store as a new process would. Set `isAlive` if the earlier process is still running. */
 const reopen = (isAlive = false) => createReplicaChangeStore(store.database, () => isAlive)
 
 describe('temporary replica counts', () => {

@@ -1,5 +1,6 @@
-// The `second_tasks` table journals temporary replica counts, so that they can be restored after a crash.
-// For example, a drain adds a second replica, and a volume migration stops the services that write to it.
+// The `second_tasks` table records temporary changes to replica counts, so that they can be reverted after
+// a crash. For example, a drain adds a second replica. A volume migration stops the services that write to
+// the volume.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import { withStoreErrors } from '../../core/store/database.ts'

@@ -1,5 +1,5 @@
-// After a crash, restores replica counts that an action had changed temporarily: removes a drain's extra
-// replicas and restarts services that a migration stopped. Each restore is a normal, audited operation.
+// After a crash, reverts temporary changes to replica counts. It removes the replicas that a drain added
+// and restarts the services that a migration stopped. Each change runs as a normal, audited operation.
 import type { Caller } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
@@ -16,8 +16,8 @@ export interface RestoreReplicasDeps {
 }
 
 /**
- * Restores each service once its cluster state is known. Skips services that someone else has scaled since.
- * Failures are retried at the next start.
+ * Restores each service's replica count once the cluster state has loaded. A service is skipped if someone
+ * else has scaled it in the meantime. Failures are retried the next time Swarmdeck starts.
  * @returns a function that stops watching
  */
 export function restoreReplicas({

@@ -1,4 +1,5 @@
-// Runs every swarm-level action on real hosts that start without a swarm, verified with the Docker CLI.
+// Runs every swarm-level action on real hosts and verifies the result with the Docker CLI. The hosts start
+// without a swarm.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import type { HandlerContext } from '../../../shared/contract/index.ts'

@@ -22,7 +22,10 @@ interface ResourceScope {
   readonly role?: Role
   readonly parts: StackResources
 }
-/** For an API call that names a resource only by ID, finds the resource's cluster and its related Docker objects. */
+/**
+ * Some API calls identify a resource only by ID. These functions find the cluster and the Docker objects
+ * that such a resource relates to.
+ */
 export type ResourceResolvers = Readonly<
   Record<ResourceKind, (id: string) => ResourceScope | null | undefined>
 >
@@ -104,7 +107,7 @@ export function createPeopleFeature(
   const handlers: Handlers['people'] = {
     list: async (_, { caller }) => listPeople(caller),
     add: async (draft, { caller }) => {
-      // Reject the OS user's name, because the audit log could not distinguish that user from the token.
+      // A token must not be named after the OS user, because the audit log could not tell the two apart.
       if (draft.name.toLowerCase() === deps.user.toLowerCase())
         throw new AppError('object.name', `${deps.user} is the account that runs Swarmdeck.`, {
           field: 'name',

@@ -53,7 +53,10 @@ export function createStackScope(
   { clusters, volumes, findResource }: StackScopeDeps,
 ): OwnStacks {
   const scope = { names: new Set(stacks) }
-  /** Objects that this token has changed. They stay visible to it even if their names lack the stack prefix. */
+  /**
+   * The objects that were changed with this token. The token keeps access to view them, even if their names
+   * lack the stack prefix.
+   */
   const changed = new Set<string>()
 
   function isInScope(connectionId: string | null, { kind, id }: StackResource): boolean {

@@ -1,5 +1,6 @@
-// Named access tokens for the browser host, stored as hashes. Each open page or request is a session. It ends
-// when its token expires or is revoked, even by another process that shares the data folder.
+// Stores hashes of the named access tokens for Swarmdeck's web server. Each open page or request counts as
+// a session. A session ends when its token expires or is revoked. This includes a revocation by another
+// process that shares the data folder.
 import { createHash, randomUUID } from 'node:crypto'
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'

@@ -12,7 +12,10 @@ import { readLostNodeSource } from './fromLostNode.ts'
 import { applyChoices, proposeMapping } from './nodeMapping.ts'
 import type { RebuildAction, RebuildContext, RebuildTools } from './rebuildTools.ts'
 
-/** The connections with a running restore. Each connection has only one journal. */
+/**
+ * The connections on which a restore is running. Only one restore can run per connection, because they
+ * would share a journal.
+ */
 const running = new Set<string>()
 
 async function readSource(
@@ -78,7 +81,8 @@ const rebuild = defineAction<'cluster.rebuild', RebuildTools>({
         'Nothing was restored, because everything in this backup still exists.',
         { hint: 'To replace the data of a service, restore its backup in place on the Backups page.' },
       )
-    // The action of an earlier operation has masked values, which must never become secrets.
+    // A request that was copied from an earlier operation contains masked secret values. Treat them as
+    // missing, so that the mask is never stored as a secret.
     const masked = rebuildCluster.withoutSecrets(request).secrets
     const missing = missingSecrets
       .map(({ name }) => name)

@@ -15,7 +15,8 @@ const idsByName = (objects: LiveSwarm['secrets']) =>
   Object.fromEntries(objects.map(({ id, name }) => [name, id]))
 
 /**
- * Returns a function that builds the step for a service, given its spec before it was pinned to its data.
+ * Returns a factory for the steps that create services. The factory takes a service's spec without the
+ * constraints that pin it to the nodes with its data.
  * @param specs the specs to create, by name
  */
 export function createServiceSteps(
@@ -52,7 +53,8 @@ export function createServiceSteps(
         signal,
       )
       created.add(spec.Name)
-      // A volume that is in use no longer equals its backup, so a later restore must treat it as existing data.
+      // Once a service uses a restored volume, its contents differ from the backup. A later restore must
+      // therefore treat the volume as existing data.
       for (const { node, volume, services } of restores)
         if (services.includes(spec.Name) && services.every((name) => created.has(name)))
           tools.rebuildJournal().forgetVolume(`${node.id}/${volume}`)

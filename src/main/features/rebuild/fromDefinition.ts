@@ -1,4 +1,5 @@
-// Plans the restore of a cluster or stack. It creates only the objects that are absent, so a second run continues the first.
+// Plans the restore of a cluster or stack. The plan creates only missing objects, so running it again
+// resumes an interrupted restore.
 import type { RebuildScope } from '../../../shared/actions/rebuild.ts'
 import { isAutomatic, previewSettingsLabel, readPreviewSettings } from '../../../shared/apps/appPreviews.ts'
 import { isApp, readAppRecord, toAppRecordLabel, weightKey } from '../../../shared/apps/appRecord.ts'
@@ -33,7 +34,7 @@ interface Inventory {
   readonly definition: ClusterDefinition
   readonly backups: readonly StoredBackup[]
   readonly live: LiveSwarm
-  /** The saved specs of the services that are absent, and of the services that exist. */
+  /** The backed-up service specs. `pending` services are missing from the swarm, unlike `existing` services. */
   readonly pending: readonly RawSpec[]
   readonly existing: readonly RawSpec[]
   readonly secrets: SecretValues
@@ -84,7 +85,8 @@ export async function readDefinitionSource(
         ...node,
         data: definition.data.filter(({ nodeId }) => nodeId === node.id).map(({ name }) => name),
       }))
-      // A node that rejoined is listed twice. Hostnames map through the first entry, which must be the one with the data.
+      // A node that rejoined the swarm is listed twice. A lookup by hostname finds the first entry, so sort the
+      // entry with the data first.
       .sort((a, b) => a.hostname.localeCompare(b.hostname) || b.data.length - a.data.length),
     missingSecrets,
     plan: async (mapping) => {
@@ -133,7 +135,8 @@ async function planDefinition(inventory: Inventory, mapping: NodeMapping, contex
     const manualLabels = getManualDeployLabels(saved)
     const mapped = mapSpec({ ...saved, Labels: { ...labelsOf(saved), ...manualLabels } }, mapping)
     const dataNodes = data.findDataNodes(saved.Name)
-    // If the spec does not define a share, the share's volume exists only on the nodes where it is recreated.
+    // A spec can mount a network share by volume name, without driver options. The service must then run on
+    // the nodes where the restore recreates that volume.
     const { localVolumes } = getServiceData(mountsOf(saved))
     const shareNodes = objects.volumes
       .filter(({ name }) => localVolumes.includes(name))
@@ -153,7 +156,8 @@ async function planDefinition(inventory: Inventory, mapping: NodeMapping, contex
     }
   })
   const swarmId = state.info?.swarmId ?? ''
-  // A running stack keeps its current files. If only the computer was lost, the stack gets its saved files back.
+  // A running stack normally keeps its current stack files. Restore the backed-up files only if this is the
+  // original swarm and Swarmdeck has no revisions of the stack, such as on a new computer.
   const lacksFiles = (stack: string): boolean =>
     swarmId === definition.swarmId && tools.stacks.revisions.list(swarmId, stack).length === 0
   const stacks = definition.stacks.filter(
@@ -209,7 +213,8 @@ function createSteps(plan: DefinitionPlan, outcomes: string[], tools: RebuildToo
   const { databases = [], others = [] } = Object.groupBy(services, ({ spec }) =>
     databaseStorage(spec) === null ? 'others' : 'databases',
   )
-  // An existing service with a new ID may come from an earlier run that did not get to check it.
+  // If a service's ID differs from the backup, an interrupted restore may have created the service without
+  // checking it.
   const unchecked = plan.existing.filter(({ Name }) =>
     definition.services.some(
       ({ id, name }) => name === Name && !live.services.some((each) => each.id === id),

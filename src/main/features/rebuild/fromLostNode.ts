@@ -1,4 +1,4 @@
-// Plans the restore of a lost node. The swarm still has the services, so data backups are enough.
+// Plans the restore of a lost node. The swarm still has the service specs, so only the data is restored.
 import { isApp } from '../../../shared/apps/appRecord.ts'
 import { isInSwarmRegistry } from '../../../shared/apps/swarmRegistry.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -39,7 +39,7 @@ interface Loss {
   readonly unreachableDestinations: readonly string[]
 }
 
-/** Errors: `input.invalid` if the node is running, `engine.notFound` if nothing depends on it. */
+/** Errors: `input.invalid` if the node is running, `engine.notFound` if nothing depends on the node. */
 export async function readLostNodeSource(reference: string, context: RebuildContext): Promise<RebuildSource> {
   const { tools, signal } = context
   const state = await tools.clusterState(signal)
@@ -68,7 +68,8 @@ export async function readLostNodeSource(reference: string, context: RebuildCont
   const isAffected = (service: Service): boolean => {
     const { mode, constraints, withoutData, data } = service
     const wasAllowed = meetsConstraints(lost, constraints)
-    // The labels and ID of a removed node are unknown, so its backups identify its services.
+    // Docker no longer has the labels or ID of a removed node. Use the backups to find the services that ran
+    // on it.
     if (isStranded(service)) return wasAllowed || (!state.nodes.has(lost.id) && hadData(service))
     if (!wasAllowed || mode.kind !== 'replicated' || mode.replicas > 1 || data.localVolumes.length === 0)
       return false
@@ -84,8 +85,8 @@ export async function readLostNodeSource(reference: string, context: RebuildCont
   const volumes = new Map(
     services.flatMap((service) =>
       service.data.localVolumes.map((volume) => {
-        // The last backup can be from before a move to the lost node.
-        // Backups from other nodes do not count if the service may have started empty there.
+        // The latest backup may come from another node, if the volume moved to the lost node afterward. Do not use
+        // such a backup if the service may have started with an empty volume on that other node.
         const candidates = findBackups(volume, services)
         const isOnlyCopy =
           isStranded(service) && !other.some(({ data }) => data.localVolumes.includes(volume))
@@ -149,7 +150,8 @@ async function planReplacement(loss: Loss, node: SwarmNode, context: RebuildCont
   for (const [from, backup] of loss.volumes) {
     if (backup === undefined) continue
     const users = loss.services.filter(({ data }) => data.localVolumes.includes(from))
-    // A service that can already run on the node could mount the original name before the data is complete.
+    // Do not reuse the original volume name if a service is already allowed to run on the node. That service
+    // could mount the volume before it is fully restored.
     const isNameFree = !users.some(({ constraints }) => meetsConstraints(node, constraints))
     const wasRenamed =
       (await readVolumeState({ node, volume: `${from}-restored`, backup }, context)) === 'restored'

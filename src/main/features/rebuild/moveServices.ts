@@ -1,4 +1,5 @@
-// Switches a lost node's service to its restored volumes. Its stack file, backup rules and backup history follow.
+// Switches a service from a lost node to its restored volumes. Also updates the stack file, backup rules
+// and backup history to match.
 import { AppError } from '../../../shared/errors.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
 import type { Step } from '../../core/actions/steps.ts'
@@ -40,7 +41,8 @@ export const moveStep = (
     const { nodes, services } = steps.state()
     moved.add(before.Name)
     for (const { from, volume, node, backup, services: users } of restores) {
-      // A second run must still find the backup under the lost node if another service needs the volume.
+      // Wait until every service that uses the volume has moved. Until then, a resumed restore must still find
+      // the backup listed under the lost node.
       if (!users.every((name) => moved.has(name))) continue
       const isUnique = [...nodes.values()].filter(({ hostname }) => hostname === node.hostname).length === 1
       const isOldInUse = [...services.values()].some(

@@ -12,7 +12,8 @@ export type NodeMapping = ReadonlyArray<{ readonly from: OldNode; readonly to: S
 type Choices = Readonly<Record<string, string>>
 
 /**
- * Prefers the same node, then the same hostname, then the least used node with the same architecture and role.
+ * Proposes a target for each node in the backup. The first choice is the same node, and the second is a
+ * node with the same hostname. The fallback is the least used node with the same architecture and role.
  * Returns an empty mapping if no node accepts tasks.
  * @param earlier the mapping of an unfinished restore
  */
@@ -89,7 +90,10 @@ const isImageConstraint = (constraint: string): boolean =>
   labelKeyOf(constraint)?.startsWith(imageLabelPrefix) === true
 
 export const constraintsOf = (spec: RawSpec): string[] => spec.TaskTemplate.Placement?.Constraints ?? []
-/** Omits the constraint that keeps an app on the nodes with its image, because the restore delivers that image. */
+/**
+ * Returns the placement constraints, except the one that restricts an app to the nodes that have its
+ * image. That constraint is not needed, because the restore copies the image to the nodes.
+ */
 export const placementOf = (spec: RawSpec): string[] =>
   constraintsOf(spec).filter((each) => !isImageConstraint(each))
 
@@ -116,7 +120,10 @@ export function mapSpec(spec: RawSpec, mapping: NodeMapping): RawSpec {
   return { ...mapped, Labels: { ...labelsOf(spec), ...toAppRecordLabel(record) } }
 }
 
-/** Restricts a service to the nodes with its data. Constraints have no “or”, so several nodes need exclusions. */
+/**
+ * Restricts a service to the nodes with its data. Constraints have no OR operator, so allowing several
+ * nodes requires excluding all the others.
+ */
 export function pinSpec(
   spec: RawSpec,
   dataNodes: readonly SwarmNode[],

@@ -1,4 +1,5 @@
-// Rebuilds a cluster on reset hosts from S3 and a passphrase, then restores one stack and a lost node.
+// Resets the hosts and rebuilds the cluster with only an S3 backup and its passphrase. Then restores a
+// single stack and a lost node.
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -100,7 +101,7 @@ describe.skipIf(!hasLab || !hasS3Server)('rebuilding, on the lab', { timeout: 2 
   async function loseEverything(): Promise<void> {
     await lab.close()
     labScript('reset')
-    // The database images stay, because pulling them again would only slow the test down.
+    // Keep the database images, because pulling them again would slow the test down.
     for (const node of [1, 2, 3])
       tryOn(
         node,

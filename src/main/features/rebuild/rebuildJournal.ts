@@ -1,4 +1,5 @@
-// Stores the progress that cannot be read from the swarm, so that an unfinished restore can continue.
+// Stores the progress of a restore, so that it can resume after an interruption. Progress that can be read
+// from the swarm is not stored.
 import { z } from 'zod'
 import type { Core } from '../../core/core.ts'
 import { storedDocument } from '../../core/store/database.ts'

@@ -1,4 +1,4 @@
-// The plan that every scope produces, and the helpers that build its steps and preview.
+// Defines the restore plan for a cluster, stack or node, with helpers that build its steps and preview.
 import type { RebuildProposal } from '../../../shared/contract/rebuild.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { DataRisk } from '../../../shared/model/dataRisk.ts'
@@ -9,7 +9,7 @@ import { toAppError } from '../../core/docker/toAppError.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { placementOf, type NodeMapping, type OldNode } from './nodeMapping.ts'
 
-/** The result of reading a scope, before the user has confirmed the node mapping. */
+/** Describes the cluster, stack or node to restore, before the user has confirmed the node mapping. */
 export interface RebuildSource {
   readonly nodes: ReadonlyArray<OldNode & { readonly data: string[] }>
   readonly missingSecrets: RebuildProposal['secrets']
@@ -31,8 +31,9 @@ export interface RebuildPlan {
 }
 
 /**
- * Returns a wrapper for steps that concern only some services. After such a step fails, the later steps of those
- * services are skipped, all other services are restored, and the operation fails at the end.
+ * Returns a wrapper for steps that affect only some services. If a wrapped step fails, the remaining steps
+ * for those services are skipped. The other services are still restored, and the operation fails at the
+ * end.
  */
 export function isolateFailures(): (services: readonly string[], step: Step) => Step {
   const failed = new Set<string>()

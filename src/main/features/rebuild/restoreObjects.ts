@@ -37,7 +37,8 @@ export function planObjects(input: ObjectsInput, tools: RebuildTools) {
     listOf(getPath(spec, 'IPAM', 'Config')).some((each) =>
       usedSubnets.some((used) => overlaps(used, textOf(getPath(each, 'Subnet')))),
     )
-  // Networks that keep their subnets come first, so that Docker does not assign those subnets to the others.
+  // First create the networks that keep their original subnets. Otherwise, Docker could assign those subnets
+  // to other networks.
   const networks = findAbsent('networks')
     .filter(({ name, spec }) => spec['Ingress'] !== true && name !== 'host' && name !== 'bridge')
     .sort((a, b) => Number(hasConflict(a)) - Number(hasConflict(b)))
@@ -94,7 +95,8 @@ export function planObjects(input: ObjectsInput, tools: RebuildTools) {
   const nodes = new Map<string, SwarmNode>(
     [...state.nodes].map(([id, node]) => [id, { ...node, labels: { ...labels.get(id), ...node.labels } }]),
   )
-  // A service can name such a volume without its options. Docker would then create an empty local volume.
+  // Recreate the volumes that have driver options. A service may mount one by name only, and Docker would
+  // then create an empty local volume instead.
   const volumes = definition.volumes
     .filter(({ driver, options }) => volumeKind(driver, options) !== 'local')
     .flatMap((volume) =>
@@ -145,7 +147,10 @@ export function planObjects(input: ObjectsInput, tools: RebuildTools) {
   return { step, volumes, nodes, notes, count }
 }
 
-/** Returns the labels to add, by node ID. A stack gets only the labels that its placement uses. */
+/**
+ * Returns the labels to add, by node ID. Restoring a single stack adds only the labels that its placement
+ * rules use.
+ */
 function planLabels({ definition, state, mapping }: ObjectsInput) {
   const placements = JSON.stringify(
     definition.services.map(({ spec }) => getPath(spec, 'TaskTemplate', 'Placement')),

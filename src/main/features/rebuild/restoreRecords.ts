@@ -1,4 +1,5 @@
-// Restores the stack files and rules that Swarmdeck stores itself, with references to the new nodes.
+// Restores the stack files and automation rules that Swarmdeck stores. Their node references are updated
+// to the new nodes.
 import { createHash, randomUUID } from 'node:crypto'
 import type { TransferredRevision } from '../../../shared/model/alwaysOn.ts'
 import { automationRule, type AutomationRule } from '../../../shared/model/automation.ts'
@@ -12,7 +13,10 @@ import type { RebuildTools } from './rebuildTools.ts'
 
 type Files = Pick<ReturnType<typeof revisionDocument.parse>['source'], 'files' | 'compose'>
 
-/** Maps the constraints in the Compose files, and the variables that those constraints use. */
+/**
+ * Replaces old nodes with new nodes in the constraints of the Compose files. Also updates the variables
+ * that those constraints use.
+ */
 export function mapStackFiles(
   { files, compose }: Files,
   variables: Readonly<Record<string, string>>,
@@ -30,7 +34,8 @@ export function mapStackFiles(
         nodeVariables.has(name) ? prefix + mapReference(value, mapping) : line,
     )
   return {
-    // Other files may be the contents of configs, which must stay equal to the restored configs.
+    // Change only Compose files. Any other file may be the source of a config and must still match the
+    // restored config.
     files: files.map((file) => {
       if (compose.includes(file.path)) return { ...file, text: mapConstraints(file.text, mapping) }
       return /(?:^|\/)\.env$/.test(file.path) ? { ...file, text: mapEnvFile(file.text) } : file
@@ -48,7 +53,8 @@ function mapRevision(saved: TransferredRevision, specs: readonly RawSpec[], mapp
   const document = revisionDocument.parse(saved.document)
   const { files, variables } = mapStackFiles(document.source, saved.variables, mapping)
   const readDigests = (spec: RawSpec) => digestsOf(serviceFields(canonicalizeSpec(spec, new Map())))
-  // Update the digests too, or the next plan would report the mapped constraints as manual changes.
+  // Update the stored digests too. Otherwise, the next deploy plan would report the new constraints as
+  // manual changes.
   for (const spec of specs) {
     const deployed = document.digests[spec.Name]
     if (deployed === undefined) continue
@@ -99,8 +105,8 @@ const deriveUuid = (text: string): string =>
     .replace(/^(.{8})(.{4})(.{3})(.{3})(.{12}).*/, '$1-$2-8$3-8$4-$5')
 
 /**
- * Returns the rules that this connection does not have yet, disabled.
- * @param destination replaces destinations that this Swarmdeck does not know
+ * Returns the backed-up automation rules that this connection does not have yet. The rules are disabled.
+ * @param destination the backup destination to use if a rule's own destination is not configured
  */
 export function planRules(
   definition: ClusterDefinition,
@@ -123,7 +129,8 @@ export function planRules(
   const rules: AutomationRule[] = []
   const unreadable: string[] = []
   for (const { answered: _, changedBy: __, ...saved } of definition.rules) {
-    // The ID is derived, so that a second run finds the rule, and the original cluster keeps its own rule.
+    // Derive a stable ID, so that a resumed restore does not add the rule twice. The ID differs from the saved
+    // ID, so the original cluster's rule is not overwritten.
     const id = deriveUuid(`${connectionId} ${saved.id}`)
     if (
       saved['fromLabels'] === true ||

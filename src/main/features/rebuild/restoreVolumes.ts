@@ -1,4 +1,4 @@
-// Loads backups into new volumes, and recognizes the volumes of an unfinished restore.
+// Restores backups into new volumes. Also recognizes the volumes that an interrupted restore created.
 import { randomUUID } from 'node:crypto'
 import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -45,7 +45,10 @@ export async function listBackups(
   return isPreview === true && cached.length > 0 ? cached : tools.copies.list(destination, signal)
 }
 
-/** An unfinished restore leaves `restored` and `incomplete` volumes. Any other volume is `foreign`. */
+/**
+ * A volume that an interrupted restore created is `restored` or `incomplete`. Any other existing volume is
+ * `foreign`.
+ */
 export async function readVolumeState(
   {
     node,
@@ -71,7 +74,10 @@ export async function readVolumeState(
   }
 }
 
-/** @param specs by service name. The step reads them when it runs, because earlier steps can change their images. */
+/**
+ * @param specs service specs by name. They are read only when the step runs, because an earlier step can
+ * change a service's image.
+ */
 export function restoreVolumeStep(
   restore: VolumeRestore,
   specs: ReadonlyMap<string, RawSpec>,
@@ -96,7 +102,8 @@ export function restoreVolumeStep(
       if (server === null && image !== null) {
         yield { detail: 'Pulling the image' }
         const engine = await (await tools.nodeHost(node.id, signal)).engine(signal)
-        // A new node has no image for the helper container. If the pull fails, any other image also works.
+        // Pull an image for the helper container, because a new node has none. Ignore a failed pull, because the
+        // helper can use any image on the node.
         await pullImage(engine, image, tools.logins, signal).catch(() => signal.throwIfAborted())
       }
       const id = randomUUID()

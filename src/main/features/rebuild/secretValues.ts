@@ -1,4 +1,5 @@
-// Finds the value of each secret, and the database passwords that must change to match.
+// Finds the value of each secret to restore. Also finds the database passwords that must be changed to
+// match those values.
 import { posix } from 'node:path'
 import { registryStack } from '../../../shared/apps/swarmRegistry.ts'
 import type { RebuildProposal } from '../../../shared/contract/rebuild.ts'
@@ -12,7 +13,7 @@ import { createRegistryLogin, labelsOf, variablesOf } from '../apps/index.ts'
 import type { DatabaseLogin } from '../backups/index.ts'
 import type { LiveSwarm } from '../stacks/index.ts'
 
-/** The variables of the official images. Each variable also has a form with the suffix `_FILE`. */
+/** The account variables of the official database images. Each variable also has a `_FILE` variant. */
 const ACCOUNTS = [
   { passwords: ['POSTGRES_PASSWORD'], users: ['POSTGRES_USER'], defaultUser: 'postgres' },
   { passwords: ['MARIADB_ROOT_PASSWORD', 'MYSQL_ROOT_PASSWORD'], users: [], defaultUser: 'root' },
@@ -92,7 +93,8 @@ export async function resolveSecrets({
     const services = pending
       .filter((each) => usedObjects(each).secrets.includes(name))
       .map(({ Name }) => Name)
-    // A database must accept the value of an existing secret, and Docker does not reveal that value.
+    // Ask for a database password even if its secret already exists. The restored database must accept that
+    // password, and Docker never returns a secret's value.
     if (value === undefined && (existing === undefined ? services.length > 0 : loginSecrets.has(name))) {
       missing.push({
         name,
@@ -123,7 +125,10 @@ export async function resolveSecrets({
   return { values, missing, loginSecrets, findChangedLogins }
 }
 
-/** Returns the unsaved values that Swarmdeck generated, because the user never saw them. */
+/**
+ * Recovers or regenerates the secrets that Swarmdeck generated but did not back up. The user never saw
+ * these values and cannot enter them.
+ */
 async function deriveValues(
   specs: readonly RawSpec[],
   secrets: readonly SavedSecret[],

@@ -1,5 +1,5 @@
-// Checks registry credentials through the cluster's Docker daemon instead of from this computer, so that the
-// check uses the same proxies, CAs and insecure-registries as an image pull.
+// Checks registry credentials through the cluster's Docker daemon, not from this computer. The check
+// therefore uses the same proxies, CAs and `insecure-registries` setting as an image pull.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'

@@ -1,4 +1,4 @@
-// Reads the Docker CLI's registry credentials on this computer the same way as the CLI: from
+// Reads the Docker CLI's registry credentials on this computer. Like the CLI, it checks
 // DOCKER_AUTH_CONFIG, ~/.docker/config.json and credential helpers.
 import { join } from 'node:path'
 import { z } from 'zod'
@@ -170,8 +170,8 @@ function fromFile({ auths }: ConfigFile, server: string): RegistryAuthConfig | n
   return Object.keys(login).length === 0 ? null : { ...login, serveraddress: toAuthAddress(server) }
 }
 
-// Credential helpers are programs named docker-credential-NAME. A helper that hangs, fails or is missing is
-// reported with the reason. Having no credentials for a server is not a failure.
+// Credential helpers are programs named docker-credential-NAME. If a helper hangs, fails or is missing,
+// the result includes the reason. It is not an error if a helper has no credentials for a server.
 
 interface HelperDeps extends Pick<AppDeps, 'homeDir' | 'env'> {
   /** Defaults to 10 s. */

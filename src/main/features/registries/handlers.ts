@@ -1,4 +1,4 @@
-// Logging in to and out of a registry is written to the audit log, without the password.
+// The audit log records each registry login and logout, without the password.
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { Registries } from './registries.ts'

@@ -14,7 +14,10 @@ export interface Registries {
   saved(server: string): RegistryAuthConfig | null
   /** Saves nothing on failure. Errors: `registry.*` and connection errors. */
   logIn(engine: Engine, input: CredentialsInput, signal: AbortSignal): Promise<RegistryLogin>
-  /** Saves credentials that another Swarmdeck has verified. Returns false instead of overwriting existing ones. */
+  /**
+   * Saves credentials that another Swarmdeck instance has verified. If the registry already has credentials,
+   * this keeps them and returns false.
+   */
   adopt(server: string, username: string, secret: RegistrySecret): Promise<boolean>
   /** Errors: `engine.notFound` if there are no credentials, `registry.helperFailed`, `registry.*`. */
   test(engine: Engine, server: string, signal: AbortSignal): Promise<{ detail: string }>

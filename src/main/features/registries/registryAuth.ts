@@ -7,7 +7,10 @@ import { createDockerCredentials, type DockerCredentials } from './dockerCredent
 import type { RegistryAuthConfig, RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
 
-/** A failed helper is skipped for this long, because a deploy looks up credentials for every service. */
+/**
+ * How long to skip a credential helper after it fails. Otherwise, a deploy would retry it for every
+ * service.
+ */
 const HELPER_BACKOFF_MS = 60_000
 
 /** @param saved returns Swarmdeck's credentials, which take precedence over the Docker CLI's */

@@ -1,4 +1,5 @@
-// Secrets and configs are not cached. They are read on each request, and on each event while being watched.
+// Secrets and configs are not cached. Each request reads them from Docker, and a watch reads them again on
+// each event.
 import type { Handlers } from '../../../shared/contract/index.ts'
 import type { ObjectKind } from '../../../shared/model/swarmObject.ts'
 import { getObject, listObjects, readConfig } from '../../core/state/read/swarmObjects.ts'

@@ -18,7 +18,10 @@ const alphabets = {
   printable: `${letters}-_.~!*+=,^%`,
 }
 
-/** Generates the value if requested. Errors: `input.invalid` on `data` if it is empty, too large or redacted. */
+/**
+ * Returns the content as bytes, generating a value if requested.
+ * Errors: `input.invalid` on `data` if the content is empty, too large or redacted.
+ */
 export function objectBytes(kind: ObjectKind, data: ObjectData): Buffer {
   const bytes = bytesOf(data)
   if (bytes.length === 0) throw invalidDataError(`A ${kind} cannot be empty.`)
@@ -63,7 +66,8 @@ export function redactValue(error: unknown, bytes: Buffer): unknown {
     bytes.toString('base64url'),
     bytes.toString('hex'),
   ]
-  // Also match the JSON-escaped value, and single lines in case only part of the value is echoed.
+  // Also redact the JSON-escaped value. Redact each line separately too, in case Docker echoes only part of
+  // the value.
   const quoted = JSON.stringify(encodings[0]).slice(1, -1)
   const lines = (encodings[0] ?? '').split(/\r?\n/).filter((line) => line.trim().length >= 4)
   const fragments = [

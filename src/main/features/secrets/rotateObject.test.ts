@@ -1,4 +1,5 @@
-// Rotation against a stateful fake engine: concurrent changes, and services whose update cannot be verified.
+// Tests rotation against a stateful fake engine. It covers concurrent changes and updates that cannot be
+// verified.
 import { afterEach, beforeAll, expect, it } from 'vitest'
 import { z } from 'zod'
 import { emptyClusterState } from '../../core/state/clusterState.ts'

@@ -132,8 +132,10 @@ function pruneStep({ kind }: RotationPlan, object: ObjectRef): Step {
 }
 
 /**
- * Undo is available if all updated services used the same previous version and that version is kept. It is not
- * available if other services already used the new version, because the undo would switch them to the old version too.
+ * A rotation can be undone only if all of these are true:
+ * - All updated services used the same previous version.
+ * - The rotation keeps that version.
+ * - No other service already used the new version. The undo would switch that service too.
  */
 function undoOf({ kind, to, existing, affected, kept }: RotationPlan): AcceptedAction['undo'] {
   if (existing !== null && existing.users.length > 0) return null
@@ -151,8 +153,9 @@ function undoOf({ kind, to, existing, affected, kept }: RotationPlan): AcceptedA
     : { kind: 'config.rotate', config: to, ...undoFields }
 }
 
-// Each step updates one service and waits until its tasks use the new version. If someone else changes the
-// service in the meantime, the step checks which version it uses before any old version is removed.
+// Each step updates one service and waits until its tasks use the new version. Someone else may change the
+// service in the meantime. The step then rechecks which version the service uses, before any old version
+// is removed.
 
 interface VersionChange {
   readonly kind: ObjectKind
@@ -161,7 +164,10 @@ interface VersionChange {
   readonly to: ObjectRef
 }
 
-/** @param onMoved called once the update has started, unless it was rolled back or superseded */
+/**
+ * @param onMoved called if the service's spec ends up with the new version, even if its tasks have not
+ * converged
+ */
 function moveServiceStep(
   move: VersionChange,
   { id, name, uses }: AffectedService,
@@ -228,7 +234,8 @@ const usesOnlyNew = (spec: RawSpec, { kind, oldIds, to }: VersionChange): boolea
 /**
  * Sends nothing if the service already uses the new version, for example after a lost response. If its update
  * is paused, the spec is sent unchanged, which resumes the update.
- * @returns `runsNowhere` for a global service with no eligible node, which has no tasks to wait for
+ * @returns `runsNowhere` if the service is global and has no eligible node, so there are no tasks to wait
+ * for
  */
 async function switchVersion(
   engine: Engine,

@@ -1,5 +1,6 @@
-// Secret rotation during a network outage, a manager crash, a Swarmdeck crash and a failing service. Each
-// time, the rotation either continues, or shows which version each service uses and can be run again.
+// Tests secret rotation during a network outage, a manager crash, a Swarmdeck crash and a service failure.
+// If the rotation stops, it must report which version each service uses. It must also be possible to rerun
+// it.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import type { Operation } from '../../../shared/model/operation.ts'

@@ -29,7 +29,10 @@ export interface RotationPlan {
   readonly kept: readonly SwarmObject[]
   /** Versions to remove once they are unused. */
   readonly pruned: readonly SwarmObject[]
-  /** Objects with the same base name that may be independent. Their services are not updated. */
+  /**
+   * Objects that share the base name but may not be versions of this object. The services that use them are
+   * not updated.
+   */
   readonly unrelated: readonly SwarmObject[]
 }
 
@@ -41,15 +44,16 @@ export const versionOfLabel = 'swarmdeck.version-of'
 export const getOriginalName = ({ name, labels }: SwarmObject): string => labels[versionOfLabel] ?? name
 
 /**
- * The stack label is not inherited: the stack file can only refer to the new version as external, and objects
- * with that label are removed with the stack.
+ * A new version does not inherit the stack label. The stack file has to declare that version as external,
+ * and the label would cause it to be removed with the stack.
  */
 export const getInheritedLabels = ({ labels }: SwarmObject): ReadonlyArray<readonly [string, string]> =>
   Object.entries(labels).filter(([key]) => key !== versionOfLabel && key !== stackLabel)
 
 /**
- * Plans to update every service that uses the secret or config, or another version created by rotating it. If the
- * requested object is itself the target version, services that use any version with the same base name are updated.
+ * Plans an update for every service that uses the secret or config, or one of its rotated versions.
+ * The requested object can itself be the target version. The plan then covers the services that use any
+ * object with the same base name.
  * Errors: `engine.notFound`, `input.invalid` if the object cannot be rotated.
  * @param all every object of this kind
  */
@@ -77,7 +81,8 @@ export function planRotation(action: RotateAction, all: readonly SwarmObject[]):
       hint: 'Create a replacement with a shorter name and add it to the services.',
     })
   }
-  // Versions in use sort first because they are the rollback target, even if a newer unused version exists.
+  // Sort the versions in use before unused versions, even newer ones. A rollback needs the version that was
+  // in use.
   const hasSameOrigin = (each: SwarmObject): boolean => getOriginalName(each) === getOriginalName(from)
   const rest = sameBaseObjects.filter(({ name }) => name !== to)
   const others = rest

@@ -81,7 +81,10 @@ export function rotationPreview(plan: RotationPlan, context: RotationContext): P
 const describeLabels = ({ from }: RotationPlan): string =>
   getInheritedLabels(from).length === 0 ? '' : ` and the labels of ${from.name}`
 
-/** If the target version belongs to the stack, it is removed with the stack, so the file must not mark it as external. */
+/**
+ * The stack file must not declare the target version as external if the stack owns that version, because
+ * removing the stack also removes it.
+ */
 const stackFileWarning = ({ kind, to, existing }: RotationPlan, stack: string): Consequence =>
   consequence(
     'warn',

@@ -24,7 +24,10 @@ import { specFacts } from './specSummary.ts'
 /** The nodes a service ran on when Swarmdeck last changed it. Saved because Swarm deletes old tasks. */
 export interface LastLocation {
   readonly nodes: readonly string[]
-  /** The `dataSettings` fingerprint when the service was stopped. If the fingerprint now differs, `nodes` is stale. */
+  /**
+   * The result of `dataSettings` at the time the service was stopped. If the result has changed since,
+   * `nodes` is out of date.
+   */
   readonly stoppedWith?: string | undefined
 }
 
@@ -108,8 +111,9 @@ async function assess(
 }
 
 /**
- * Detects constraints that newly allow a node with an old copy of the data, as in a stack file from before a move.
- * Such a change restarts nothing, but the next task could start on that copy.
+ * Detects a constraint change that lets the service run on a node with an outdated copy of its data. This
+ * can happen if a stack file predates a volume move. The change restarts no tasks, but the next task could
+ * start with the outdated data.
  */
 async function findStaleCopyRisk(
   { name, before, after }: SpecChange,
@@ -141,7 +145,10 @@ async function findStaleCopyRisk(
   }
 }
 
-/** Infers the data location from a constraint that names a removed node, because Docker deletes that node's tasks. */
+/**
+ * Docker deletes the tasks of a removed node, so they cannot show where the data is. This infers the
+ * location from a constraint that names the removed node.
+ */
 function locateOnMissingNode({ before }: SpecChange, { nodes }: AssessmentDeps): DataLocation | null {
   const missing = specFacts(before).constraints.find(
     (each) => /^node\.(?:hostname|id)\s*==/i.test(each) && ![...nodes.values()].some(compileConstraint(each)),
@@ -172,7 +179,8 @@ async function locateStopped(
     const eligible = holders.filter((node) => meetsConstraints(node, specFacts(spec).constraints))
     return eligible.length > 0 ? eligible : holders
   }
-  // The current constraints take precedence, because a move leaves an old copy on the previous node.
+  // Prefer the nodes that match the current constraints, because moving a volume leaves an outdated copy on
+  // the previous node.
   const candidates = narrow(narrow(nodesWithVolume, before), after).map(({ id }) => id)
   return { nodes: candidates, mounts, isAmbiguous: candidates.length > (replicaCount(after) ?? 0) }
 }

@@ -1,4 +1,5 @@
-// Assesses changes to service specs against the live cluster, for the data guard and for previews.
+// Checks changes to service specs against the live cluster. Previews and the protection against data loss
+// use the results.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
@@ -30,7 +31,8 @@ export async function assessChanges(
   const nodes = await readNodes(context)
   const deps = depsFor(context, nodes)
   const assessments = await assessData(changes, deps, context.signal)
-  // Do not pin a service to the nodes that hold its data unless all replicas fit there. The rest would stay pending.
+  // Pin a service to the nodes with its data only if all replicas fit on them. Replicas that do not fit
+  // would stay pending.
   const unpinnable = assessments.filter(
     ({ change: { isPinned, after }, location }) =>
       isPinned === true && (replicaCount(after) ?? 0) > maxTasksPerNode(after) * location.nodes.length,

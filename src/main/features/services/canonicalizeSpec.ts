@@ -1,4 +1,4 @@
-// Normalizes a service spec so that the spec that was sent and the spec that Docker returns compare equal.
+// Normalizes a service spec, so that a submitted spec equals the version that Docker returns.
 // Empty values and Docker's defaults are removed.
 import type { Json } from '../../core/compose/stackRequests.ts'
 import {
@@ -59,7 +59,10 @@ const unorderedLists: ReadonlyArray<readonly string[]> = [
   ['TaskTemplate', 'Placement', 'Constraints'],
   ['EndpointSpec', 'Ports'],
 ]
-/** Variables sort by name only. The last duplicate wins, so duplicates must keep their order. */
+/**
+ * Environment variables are sorted by name only. If a name is repeated, the last value wins, so duplicates
+ * must keep their order.
+ */
 const sortKeyOf = (path: readonly string[], item: unknown): string =>
   path.at(-1) === 'Env' ? (textOf(item).split('=')[0] ?? '') : stableStringify(item)
 
@@ -149,8 +152,8 @@ function prune(key: string, value: unknown, isUserDefined: boolean): unknown {
 }
 
 /**
- * Whether running tasks would be replaced. Mirrors SwarmKit's IsTaskDirty, which compares the task template
- * and ports, and ignores placement as long as the node is still eligible.
+ * Returns true if the change would replace running tasks. Like SwarmKit's IsTaskDirty, it compares the
+ * task template and the ports. Placement changes are ignored as long as the node is still eligible.
  */
 export function restartsTasks(before: Json, after: Json): boolean {
   const fingerprint = (spec: Json): string =>

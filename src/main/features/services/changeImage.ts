@@ -74,8 +74,9 @@ export async function prepareImage(
 }
 
 /**
- * Throws if the image lookup failed and the service is known to pull from that registry. Other failed lookups are
- * allowed, as in the Docker CLI: the image may exist only on the nodes, or need the service's own credentials.
+ * Throws if the image lookup failed in a registry that the service is known to pull from. Like the Docker
+ * CLI, this allows other failed lookups. The image may exist only on the nodes, or it may need the
+ * credentials stored with the service.
  */
 function assertPullable(before: RawSpec, { image, failure }: ResolvedImage): void {
   const current = imageOf(before)
@@ -176,7 +177,10 @@ function describeRestart(action: ImageAction, context: ServiceContext, isSameTag
   ]
 }
 
-/** True if an update to the same image is skipped. As in the Docker CLI, an explicit image or new credentials are always sent. */
+/**
+ * Returns true if the update should be skipped when the image is unchanged. Like the Docker CLI, Swarmdeck
+ * always sends an update that names an image or has new credentials.
+ */
 const skipsSameImage = ({ newest, withRegistryAuth }: ImageAction): boolean =>
   newest !== undefined && !withRegistryAuth
 
@@ -201,8 +205,9 @@ export const image = defineAction<'service.image'>({
     )
   },
   /**
-   * Changes ContainerSpec.Image and, like the Docker CLI, Placement.Platforms. The service keeps its credentials
-   * for the same registry, unless `withRegistryAuth` is set and this computer has credentials.
+   * Changes ContainerSpec.Image. Like the Docker CLI, it also updates Placement.Platforms.
+   * If the registry is unchanged, the service keeps its credentials. `withRegistryAuth` replaces them with
+   * the credentials on this computer, if there are any.
    */
   run: async (requested, context) => {
     const { engine, tools, signal } = context
@@ -240,7 +245,8 @@ async function runAsRule(
     context,
   )
   const { image: deployedImage } = prepared.resolved
-  // Save the image now, so that the rule's next run detects a rollback even if Swarmdeck exits during the update.
+  // Record the image now, in case Swarmdeck exits during the update. The automation rule needs it to detect
+  // a rollback on its next run.
   tools.imageRule?.remember(requested.service, { lastImage: deployedImage })
   return {
     ...accepted,
@@ -290,7 +296,7 @@ async function withTargetImage(
   const { newest, except, lastImage: _, ...action } = requested
   if (newest === undefined) return action
   const current = imageOf(spec)
-  // Without a tag, the service is pinned to its digest. Dropping the digest would mean `latest`.
+  // An image without a tag must keep its digest. Otherwise, Docker would use the `latest` tag.
   if (parseImage(current).tag === null) return { ...action, image: current }
   const tagged = withoutDigest(current)
   if (newest === 'build') return { ...action, image: tagged }
@@ -303,7 +309,7 @@ async function withTargetImage(
 function createUndoAction(before: RawSpec, after: RawSpec, { stackFile }: ImageAction): ImageAction | null {
   const [previous, next] = [imageOf(before), imageOf(after)]
   if (previous === next || previous === '') return null
-  // If the registry changed, the undo must resend the credentials for the old registry, which the service no longer has.
+  // A service loses its credentials when its registry changes, so the undo must send them again.
   const withRegistryAuth = parseImage(previous).registry !== parseImage(next).registry
   return {
     kind: 'service.image',

@@ -28,7 +28,7 @@ const updateResponse = z.looseObject({ Warnings: z.array(z.string()).nullish() }
 
 /**
  * POST /services/{id}/update. Errors: anything that `apply` throws, `engine.notFound`, and `engine.conflict`
- * if every attempt loses to a concurrent update.
+ * if every attempt conflicts with a concurrent update.
  */
 export async function changeService(
   engine: Engine,
@@ -69,8 +69,9 @@ export async function changeService(
 }
 
 /**
- * If tasks have a Placement and the spec has none, managers go into a crash loop (SwarmKit's nodeMatches
- * dereferences a nil pointer). An empty Placement has the same meaning and is safe.
+ * Keeps an empty Placement instead of removing the field, which has the same meaning. Managers crash
+ * repeatedly if a task has a Placement but its service does not, because SwarmKit's nodeMatches
+ * dereferences a nil pointer.
  */
 const preservePlacement = (before: RawSpec, after: RawSpec): RawSpec =>
   losesPlacement(before, after) ? { ...after, TaskTemplate: { ...after.TaskTemplate, Placement: {} } } : after

@@ -1,4 +1,5 @@
-// Checks whether a failed unattended update would roll back automatically, and suggests a fix if not.
+// Checks whether Docker would roll a service back if an unattended update failed. If not, it suggests a
+// fix.
 import { getPath, numberOf } from '../../../shared/util/json.ts'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
 import type { ServiceContext } from './serviceContext.ts'

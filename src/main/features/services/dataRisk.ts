@@ -39,7 +39,7 @@ const mountAt = (mounts: Mounts, target: string) =>
 const addressOf = (mount: Mounts[number]): string | null =>
   shareAddress(mount.VolumeOptions?.DriverConfig?.Options ?? {})
 
-/** Finds mount paths at which a volume in use would be replaced by a different source. */
+/** Finds the mount paths at which the change replaces the current volume with another source. */
 export function findVolumeSwapRisks(
   { name, before, after }: SpecChange,
   { mounts }: DataLocation,
@@ -63,7 +63,7 @@ export function findVolumeSwapRisks(
   })
 }
 
-/** Writable volumes on a node's own disk that the service mounts both before and after the change. */
+/** Returns the writable local volumes that the service mounts both before and after the change. */
 export function findLocalVolumes({ before, after }: SpecChange, { mounts }: DataLocation): string[] {
   const remainingVolumes = new Set(writableVolumes(mountsOf(after)).map(({ Source }) => Source))
   const used = writableVolumes(mounts.length > 0 ? mounts : mountsOf(before))

@@ -1,4 +1,5 @@
-// Blocks automatic drains and backups from restarting a database whose tag could pull a new major version.
+// Prevents automatic drains and backups from restarting a database with a tag such as `latest`. The
+// restart could pull a new major version.
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readService } from '../../core/state/read/rawService.ts'

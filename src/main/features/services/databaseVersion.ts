@@ -40,7 +40,10 @@ export function ensureSameMajor(before: RawSpec, after: RawSpec): RawSpec {
   )
 }
 
-/** Throws `input.invalid` if a rollback would switch a database to another version's volume. */
+/**
+ * Throws `input.invalid` if a rollback would switch a database to a volume that belongs to a different
+ * database version.
+ */
 export function assertSafeRollback(current: RawSpec, previous: RawSpec): void {
   const mountsOf = (spec: RawSpec): string => stableStringify(spec.TaskTemplate.ContainerSpec?.['Mounts'])
   const switchesVolume = imageOf(current) !== imageOf(previous) && mountsOf(current) !== mountsOf(previous)
@@ -80,7 +83,10 @@ const VERSIONING_BY_KIND = {
   redis: { majorParts: 1, example: '8' },
 } as const satisfies Record<string, Versioning>
 
-/** Versioning rules by image path, for databases that `databaseKindOf` misses or that use a different scheme. */
+/**
+ * Versioning rules by image path. They cover databases that `databaseKindOf` does not recognize, and
+ * images with a different tag format.
+ */
 const VERSIONING_BY_PATH: ReadonlyArray<readonly [RegExp, Versioning]> = [
   [/\/(?:timescaledb|paradedb)$/, { ...POSTGRES_EXTENSION, example: 'latest-pg17' }],
   [/\/(?:pgvector|pgvecto-rs|vchord-postgres|timescaledb-ha)$/, POSTGRES_EXTENSION],

@@ -76,7 +76,10 @@ export function applyEdits(spec: RawSpec, changes: readonly ServiceChange[], nam
 const withFrom = (change: ServiceChange, spec: RawSpec, names: SpecNames): ServiceChange =>
   serviceChange.safeParse({ ...change, from: readSetting(spec, change, names) }).data ?? change
 
-/** Reverses the changes. Falls back to a rollback if that would lose something, such as mount options. */
+/**
+ * Builds an edit that reverses the changes. If an edit cannot restore everything, such as mount options,
+ * this returns a rollback instead.
+ */
 function undoOf(
   { changes, stackFile }: Pick<EditAction, 'changes' | 'stackFile'>,
   before: RawSpec,

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import type { PlanField } from '../../../shared/model/stack.ts'
 import { MASKED_VALUE, type Fields } from './serviceFields.ts'
 
-/** Digests of field values, by item and then by field name. */
+/** Hashes of field values, keyed by plan item and then by field name. */
 export type FieldDigests = Readonly<Record<string, Readonly<Record<string, string>>>>
 
 export interface FieldDiff {
@@ -12,7 +12,7 @@ export interface FieldDiff {
   readonly count: number
 }
 
-/** @param deployed this item's digests from Swarmdeck's last deploy, if there was one */
+/** @param deployed the hashes of this item's fields at Swarmdeck's last deploy, if there was one */
 export function diffFields(
   current: Fields,
   after: Fields,
@@ -43,7 +43,7 @@ export const findDrift = (current: Fields, deployed: FieldDigests[string]): stri
     (name) => name !== 'force_update' && deployed[name] !== digestOf(current.get(name)?.compare),
   )
 
-/** Values may be passwords and only equality matters, so digests are stored instead. */
+/** Hashes the field values, because they may contain passwords and are only compared for equality. */
 export const digestsOf = (fields: Fields): FieldDigests[string] =>
   Object.fromEntries([...fields].map(([name, { compare }]) => [name, digestOf(compare) ?? '']))
 

@@ -27,7 +27,7 @@ const matches = (entry: string, image: string): boolean =>
   digestOf(entry) === null ? tagOf(entry) === tagOf(image) : digestOf(entry) === digestOf(image)
 
 /**
- * Records image changes made outside the rule since its last run.
+ * Records any image change that someone else made since the automation rule last ran.
  * @returns the action with the updated `except` list
  * @throws AppError `engine.conflict` if the rule's fixed tag would undo a newer deploy
  */
@@ -69,7 +69,8 @@ function wouldRevertRelease(
 /**
  * @param action the result of `observeService`
  * @returns the reason to skip the update, or null if it can proceed
- * @throws AppError `image.unresolved`, `engine.conflict`, `operation.failed`; `input.invalid` for a database's major version
+ * @throws AppError `image.unresolved`, `engine.conflict` or `operation.failed`
+ * @throws AppError `input.invalid` if the update may change a database's major version
  */
 export async function findReasonToSkip(
   action: ImageAction,
@@ -123,7 +124,7 @@ export async function findReasonToSkip(
   const hasFailed =
     isRollback && tasks.some((task) => task.phase === 'failed' && digestOf(task.image) === digestOf(image))
   // Do not redeploy the previous image if a user or a rollback replaced it. If this rule replaced it, the
-  // publisher has since moved the tag back, so redeploying is correct.
+  // image publisher must have pointed the tag back to that image, so it should be redeployed.
   const wasReplaced =
     digestOf(previousImageOf(service)) === digestOf(image) && (isRollback || action.lastImage !== current)
   if (isExcluded || hasFailed || wasReplaced) {
@@ -139,7 +140,8 @@ export async function findReasonToSkip(
   if (majorChange !== null) throw majorChange
   if (runsToCompletion(normalized) && tasks.some(isLive)) {
     const reason = `${name} was not updated, because the job is still running`
-    // Fail a one-time rule instead of skipping. A skip counts as success, which would delete the rule.
+    // A one-time rule must fail instead of skipping the update. A skipped update counts as a success, and the
+    // rule would then be deleted.
     if (context.tools.imageRule?.isOneTime !== true) return reason
     throw new AppError('engine.conflict', `${reason}.`, {
       hint: 'Run the rule again when the job has finished.',

@@ -1,5 +1,5 @@
-// Finds port conflicts with other services or within a stack file. As in SwarmKit, an ingress port conflicts
-// with any other use of that port, and a host-mode port conflicts only with ingress ports.
+// Finds port conflicts with other services or within a stack file. As in SwarmKit, an ingress port
+// conflicts with any other use of that port. A host-mode port conflicts only with an ingress port.
 import type { PlanFinding } from '../../../shared/model/stack.ts'
 import type { Json } from '../../core/compose/stackRequests.ts'
 import { getPath, listOf, numberOf, textOf } from '../../../shared/util/json.ts'
@@ -24,8 +24,8 @@ export function publishedPorts(service: string, spec: Json): PublishedPort[] {
 }
 
 /**
- * Ingress ports that Docker assigned (usually 30000 and up) because the spec has no published port. The
- * service keeps them unless its number of ports changes; see SwarmKit's reconcilePortConfigs.
+ * Returns the ingress ports that Docker assigned automatically (usually 30000 and up). A service keeps
+ * these ports unless its number of ports changes. See SwarmKit's reconcilePortConfigs.
  */
 export function getAssignedPorts(
   service: string,

@@ -25,8 +25,9 @@ import { specFacts } from './specSummary.ts'
 export type RestartAction = ActionOf<'service.restart'>
 
 /**
- * If `isUnattended` is set, throws `operation.failed` for a service that is scaled to 0 and not labeled as a job,
- * and `input.invalid` for a database whose tag does not pin a major version.
+ * If `isUnattended` is set, this can throw:
+ * - `operation.failed` if the service is scaled to 0 and is not labeled as a job.
+ * - `input.invalid` if the service is a database whose tag does not pin a major version.
  */
 export async function restartService(
   engine: Engine,

@@ -34,7 +34,8 @@ export async function rollbackService(
     action.service,
     {
       ...(canUseNativeRollback ? { query: { rollback: 'previous' } } : {}),
-      // Docker uses its stored previous spec. Like the Docker CLI, send the current spec as the body.
+      // Docker rolls back to the previous spec that it has stored. Like the Docker CLI, still send the current
+      // spec as the request body.
       apply: ({ Spec: spec, PreviousSpec: previous }) => {
         if (!previous) throw noPreviousSpecError(spec.Name)
         assertSafeRollback(spec, previous)

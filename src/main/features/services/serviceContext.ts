@@ -58,7 +58,7 @@ export async function loadServiceContext(
   }
 }
 
-/** The equivalent commands use the service's name, even if the action refers to it by ID. */
+/** The Docker CLI commands in the preview use the service's name, even if the action uses its ID. */
 export async function previewServiceAction(
   action: Extract<Action, { kind: `service.${string}`; service: string }>,
   { engine, tools, signal }: ActionContext,

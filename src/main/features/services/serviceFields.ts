@@ -1,4 +1,4 @@
-// Flattens a service spec into fields with stack file names and human-readable values.
+// Flattens a service spec into fields. Each field has its Compose name and a human-readable value.
 import { mayBeSecret, maskSecrets } from '../../../shared/access/mayBeSecret.ts'
 import { settingKinds } from '../../../shared/services/settingKinds.ts'
 import { settings } from '../../../shared/services/settings.ts'
@@ -50,7 +50,10 @@ const getFormatter = ({ kind }: (typeof settings)[keyof typeof settings]): Forma
         ? formatPlain
         : settingKinds[kind].format
 
-/** Spec path, stack file name and formatter. Individually editable fields come from the settings table. */
+/**
+ * Each entry has a path in the spec, the Compose field name and a formatter. Fields that can be edited
+ * individually are defined in the settings table instead.
+ */
 const scalarFields: ReadonlyArray<readonly [readonly string[], string, Formatter]> = [
   [[...CONTAINER_SPEC_PATH, 'Image'], 'image', formatImage],
   [['Mode', 'Replicated', 'Replicas'], 'replicas', formatPlain],

@@ -36,8 +36,8 @@ export async function updateServiceAndStackFile(
   const { image } = change
   const apply = (spec: RawSpec): RawSpec => ensureSameMajor(spec, change.apply(spec))
   const buildSpec = (spec: RawSpec): RawSpec => image?.applyTo(apply(spec)) ?? apply(spec)
-  // Skip no-op updates from automation rules, because any update overwrites the spec that a rollback restores.
-  // Image update rules already check for this.
+  // Skip an automation rule's update if it changes nothing, because every update overwrites the PreviousSpec
+  // that a rollback needs. Rules that update images have their own check.
   if (
     context.tools.caller.ruleId !== undefined &&
     action.kind !== 'service.image' &&

@@ -29,7 +29,10 @@ export function findPoolOverlaps(
   return used.filter(({ subnet }) => ranges.some((range) => overlap(range, subnet)))
 }
 
-/** Returns an empty list, which means Docker's default, if the default is free or no alternative is. */
+/**
+ * Returns an empty list to select Docker's default pool. The default is used if it overlaps nothing, or if
+ * every alternative also overlaps.
+ */
 export function recommendPools(used: UsedSubnets, subnetSize: number): string[] {
   if (subnetSize < MIN_SUBNET_BITS || findPoolOverlaps(used, { subnetSize }).length === 0) return []
   return ALTERNATIVE_POOLS.filter((pool) => !used.some(({ subnet }) => overlap(pool, subnet))).slice(0, 1)

@@ -13,8 +13,8 @@ const blockedPortReasons: Readonly<Record<ReachPort, string>> = {
 const portsBySeverity: readonly ReachPort[] = ['manage', 'data', 'gossipTcp', 'gossipUdp']
 
 /**
- * Returns nothing until all probes have finished. A problem is reported on the sending server, or on the
- * receiving server if the sender is an existing node.
+ * Returns no findings until all probes have finished. A failed probe is reported on the server that sent
+ * it. If an existing swarm node sent it, it is reported on the receiving server instead.
  */
 export function connectivityFindings(
   machineIds: readonly string[],

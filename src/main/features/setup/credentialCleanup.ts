@@ -1,4 +1,5 @@
-// Deletes a setup's passwords and passphrases when the setup finishes, because the saved connections have copies.
+// Deletes a setup's passwords and passphrases when it finishes. The saved connections have their own
+// copies.
 // The credentials are restored from those connections if the setup is rerun or undone.
 import { machineEndpoint, type SetupMachine } from '../../../shared/model/setup.ts'
 import { hopsOf, canReuseSecret } from '../../core/store/endpointSecrets.ts'
@@ -6,7 +7,10 @@ import { owners } from '../../core/store/secrets.ts'
 import type { SetupDocument } from './setupDocument.ts'
 import type { SetupDeps } from './setupDeps.ts'
 
-/** Keeps the swarm's unlock key. A failure is logged, and the deletion is retried at the next startup. */
+/**
+ * Does not delete the swarm's unlock key. If the deletion fails, it is logged and retried at the next
+ * startup.
+ */
 export function deleteFinishedCredentials(
   { secrets, log }: Pick<SetupDeps, 'secrets' | 'log'>,
   { id, choices, ended }: SetupDocument,

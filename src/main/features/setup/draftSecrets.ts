@@ -17,7 +17,10 @@ export interface SplitChoices {
   }>
 }
 
-/** Wraps the shared SSH settings in an endpoint with a placeholder host, so their secrets are indexed by SSH hop. */
+/**
+ * Converts the SSH settings that all servers share to an endpoint with a placeholder host. Their secrets
+ * can then be stored per SSH hop, as for any endpoint.
+ */
 const sharedEndpoint = (choices: SetupChoices): Endpoint =>
   machineEndpoint({ id: 'shared', way: { kind: 'shared', host: 'shared' } }, choices.shared)
 

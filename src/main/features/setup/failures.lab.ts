@@ -114,7 +114,8 @@ describe.skipIf(!canStartLab)('a setup with failures, on the lab', () => {
   }, 900_000)
 
   it('forces a new cluster and continues if the second manager loses its swarm state', async () => {
-    // Recovery would fail on a locked manager, which is why autolock is enabled only after all nodes have joined.
+    // Swarmdeck cannot recover a locked manager, so the setup enables autolock only after all nodes have
+    // joined.
     const id = await labDraft(swarmdeck, lab, nodes, 3, autolock)
     await runUntil(id, 'Join node2')
     // Docker has received the request, so the join continues without Swarmdeck.

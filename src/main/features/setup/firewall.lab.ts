@@ -132,7 +132,7 @@ describe.skipIf(!canStartLab)('restricting the swarm ports', { timeout: TIMEOUT_
     expect(failedSteps(failed).join()).toContain('node2 cannot reach node1. The change was undone')
     expect([await readRules('node1'), await readRules('node2')]).toEqual(['', ''])
 
-    // Holding the script's lock keeps the operation running until the stop has been requested.
+    // Hold the firewall script's lock, so that the operation is still running when the test stops it.
     await run(
       'node2',
       'exec 9>/run/swarmdeck-firewall.lock; flock 9; until [ -e /run/stopped ]; do sleep 0.2; done &>/dev/null &',

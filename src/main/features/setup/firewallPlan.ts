@@ -7,7 +7,10 @@ import type { RunSpec } from './setupDocument.ts'
 export const restrictCommands = getRestrictCommands('SECONDS', 'DATA_PORT', ['NODE_ADDRESSES'])
 export const allowCommand = formatScriptCommand(['allow', 'NODE_ADDRESSES'])
 
-/** Falls back to the previous run's plan, because check results are lost on restart. */
+/**
+ * If there are no check results, this reuses the previous run's firewall plan. Check results are lost when
+ * Swarmdeck restarts.
+ */
 export function planFirewall({
   checks,
   choices,

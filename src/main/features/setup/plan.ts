@@ -21,7 +21,10 @@ export interface PlannedStep extends SetupStep {
   readonly needs: readonly string[]
 }
 
-/** Labels the objects that a run creates, so that it can recognize them after a crash. */
+/**
+ * The label on every object that a setup creates. The setup uses it to recognize those objects after a
+ * crash.
+ */
 export const setupLabel = 'swarmdeck.setup'
 
 /** Managers join one at a time. Workers join in parallel as soon as the swarm exists. */
@@ -37,7 +40,8 @@ export function planSteps(
     steps.push(step)
     return step.id
   }
-  // Fixes run in parallel across servers but in sequence on each one, because package managers would conflict.
+  // Different servers are fixed in parallel. Each server runs one fix at a time, because concurrent package
+  // manager commands would conflict.
   const lastPrepareStepIds = new Map<string, string>()
   for (const { id, machineId, title, commands } of repairs.filter((each) => !isPortRestriction(each))) {
     const previousStepId = lastPrepareStepIds.get(machineId)
@@ -139,7 +143,10 @@ export function planSteps(
 const DEFAULT_SUBNET_BITS = 24
 const DEFAULT_DATA_PATH_PORT = 4789
 
-/** Docker ignores a subnet size without a pool, so a custom size needs the default pool passed explicitly. */
+/**
+ * Docker ignores the subnet size unless an address pool is given. For a custom size, pass the default pool
+ * explicitly.
+ */
 export function poolsOf({ addressPools, subnetSize }: RunSpec['options']): readonly string[] {
   return addressPools.length === 0 && subnetSize !== DEFAULT_SUBNET_BITS ? [DEFAULT_POOL] : addressPools
 }

@@ -18,7 +18,10 @@ export interface ReadinessInput {
   readonly connectionId: string | null
   readonly choices: SetupChoices
   readonly checks: readonly MachineCheck[]
-  /** `checks` without the cross-server findings. Used to recommend roles, because those findings depend on the roles. */
+  /**
+   * The results of checking each server individually. Role recommendations use these results, because the
+   * checks between servers depend on the roles.
+   */
   readonly localChecks: readonly MachineCheck[]
   readonly checking: boolean
   readonly reach: readonly ReachProbe[]
@@ -41,7 +44,10 @@ export function hostOf({ way: route }: SetupMachine): string {
   return route.kind === 'own' ? route.endpoint.host : route.host
 }
 
-/** A blocking finding stops the setup unless the run fixes it. Users can override only connectivity findings. */
+/**
+ * A blocking finding prevents the setup from running, unless a selected fix resolves it. Users can
+ * override only connectivity findings.
+ */
 function isBlocking(machineId: string, finding: Finding, { choices, repairs }: ReadinessInput): boolean {
   if (finding.severity !== 'blocking' || isRepaired(finding, repairs)) return false
   return !(finding.about === 'reachability' && choices.accepted.includes(`${machineId}/${finding.about}`))
@@ -66,7 +72,7 @@ export function assertReady(input: ReadinessInput): void {
       throw notReadyError(`The password or passphrase for ${name} is missing.`, 'secretsMissing', machine.id)
     }
     const check = checks.find(({ machineId }) => machineId === machine.id)
-    // Servers from an earlier run were checked then, and the preflight step checks them again.
+    // A server from an earlier run has already been checked. The preflight step checks it again.
     const knownBefore = previous?.machines.some(({ id }) => id === machine.id) ?? false
     if (check === undefined && knownBefore) continue
     if (check?.state !== 'done')

@@ -18,7 +18,8 @@ export function recommendManagers(
 ): Setup['recommendation'] {
   const recommended =
     existing === 0 ? forNewSwarm(candidates.length) : forExisting(candidates.length, existing)
-  // Blocked servers rank last. Among the rest, a hostname such as `manager1` shows the user's intent.
+  // Servers with a blocking problem rank last. A hostname such as `manager1` shows which role the user
+  // intends for a server.
   const rank = ({ blocking, hostname }: Candidate): number =>
     (blocking > 0 ? 2 : 0) + (managerNamePattern.test(hostname) ? 0 : 1)
   const chosen = candidates

@@ -8,7 +8,10 @@ import {
   type SetupChoices,
 } from '../../../shared/model/setup.ts'
 
-/** A finding's remedies are usually alternatives, so only the first is offered. For blocked ports, all are needed. */
+/**
+ * Offers only the first remedy, because the remedies of a finding are usually alternatives. Blocked ports
+ * are the exception and need every remedy.
+ */
 const offeredRemedies = ({ about, severity, remedies }: Finding): readonly Remedy[] => {
   if (severity === 'fine') return []
   const runnable = remedies.filter((remedy) => remedy.runnable)
@@ -29,7 +32,8 @@ export function repairsOf(
   { repairs }: Pick<SetupChoices, 'repairs'>,
   isNewSwarm = true,
 ): Repair[] {
-  // In an unrestricted swarm, one restricted node would silently block servers that later join manually.
+  // Restrict the swarm ports only in a new swarm or one that already restricts them. Otherwise, a single
+  // restricted node would silently block servers that are later joined manually.
   const restrictsPorts = isNewSwarm || checks.some(({ facts }) => facts?.hasPortRules === true)
   const names = new Map(checks.map(({ machineId, facts }) => [machineId, facts?.hostname ?? machineId]))
   const found = new Map<string, Repair>()

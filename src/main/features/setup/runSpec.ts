@@ -52,7 +52,8 @@ export function plansOf(input: RoleInput): ReadonlyMap<string, MachinePlan> {
 }
 
 /**
- * Picks each server's advertise address: the user's choice, then the previous run's, then the recommendation.
+ * Picks each server's advertise address. The user's choice takes precedence, followed by the address from
+ * the previous run and then the recommended address.
  * Servers without a known address are omitted.
  */
 export function addressesOf(input: AddressInput): ReadonlyMap<string, string> {
@@ -71,8 +72,8 @@ export function addressesOf(input: AddressInput): ReadonlyMap<string, string> {
 }
 
 /**
- * Reuses the previous run's addresses. Check results are lost on restart, and a recommendation based on a few
- * rechecked servers could differ from the addresses already in use.
+ * Returns the addresses from the previous run. Check results are lost when Swarmdeck restarts. If only
+ * some servers are then checked again, a new recommendation could differ from the addresses in use.
  */
 function previousAddresses({ choices, localChecks, previous }: AddressInput): ReadonlyMap<string, string> {
   const kept = previous?.machines.filter(({ id }) => choices.machines.some((each) => each.id === id)) ?? []
@@ -162,7 +163,10 @@ interface Machine {
   readonly addresses: Addresses
 }
 
-/** How many leading octets two addresses must share to count as one network, narrowest network first. */
+/**
+ * The prefix lengths to try, in octets. Addresses with the same prefix are assumed to be on the same
+ * network.
+ */
 const widths = [3, 2, 1] as const
 type Width = (typeof widths)[number]
 
@@ -240,7 +244,8 @@ function createNetworkFilter(machines: readonly Machine[]): (address: string) =>
   const kinds = [
     // Every cloud allocates private networks from 10.0.0.0/8, so a shared first octet means nothing.
     { among: machines.map(({ addresses }) => privateOf(addresses)), least: 2 },
-    // Skip other shared networks, such as a VPN, if the private ones are routed (10.1.0.5 to 10.2.0.5).
+    // If the private networks can reach each other (10.1.0.5 and 10.2.0.5), ignore other shared networks such
+    // as a VPN.
     ...(areRouted(machines)
       ? []
       : [{ among: machines.map(({ addresses }) => publicOf(addresses)), least: 1 }]),
@@ -256,8 +261,9 @@ function createNetworkFilter(machines: readonly Machine[]): (address: string) =>
 }
 
 /**
- * Guesses whether the servers' private networks are routed to each other. One organization usually allocates from
- * one block, whereas 192.168.1.10 at home cannot reach 172.31.5.4 in a cloud.
+ * Guesses whether the servers' private networks can reach each other. Networks from the same address block
+ * usually belong to one organization. In contrast, 192.168.1.10 at home cannot reach 172.31.5.4 in a
+ * cloud.
  */
 function areRouted(machines: readonly Machine[]): boolean {
   const blocks = machines.map(({ addresses }) => {
@@ -298,8 +304,8 @@ function privateOf(addresses: Addresses): Addresses {
 }
 
 /**
- * On some clouds, a private address on the public interface is unreachable from other servers even though they
- * all share its prefix. DigitalOcean's anchor IP is an example.
+ * Some clouds add a private address to the public interface, such as DigitalOcean's anchor IP. Other
+ * servers cannot reach this address, even though their addresses have the same prefix.
  */
 const isOnPublicInterface = (one: Address, addresses: Addresses): boolean =>
   one.defaultRoute &&

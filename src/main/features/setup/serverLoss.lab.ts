@@ -1,4 +1,5 @@
-// A server loses power or its network in each setup step. The same setup is run and undone for every case.
+// For each setup step, tests a server that loses power or its network. Every test runs and undoes the same
+// setup.
 // `failures.lab.ts` covers other kinds of failure.
 import { execFile, execFileSync } from 'node:child_process'
 import { join } from 'node:path'

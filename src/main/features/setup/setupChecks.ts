@@ -15,7 +15,10 @@ import type { SetupState } from './setupState.ts'
 export class SetupChecks {
   readonly hosts: MachineHosts
   readonly checker: MachineChecker
-  /** IDs of the fixes applied since their server's last check, so that they are not applied twice. */
+  /**
+   * The IDs of the fixes that were applied since each server was last checked. This prevents applying a fix
+   * twice.
+   */
   readonly repaired = new Set<string>()
   readonly #deps: SetupDeps
   readonly #state: SetupState
@@ -65,7 +68,7 @@ export class SetupChecks {
     }
   }
 
-  /** True if the server prompts for an answer that is valid for one login, such as a one-time code. */
+  /** True if the server asks for new input at every login, such as a one-time code. */
   hasLoginPrompt(machineId: string): boolean {
     const check = this.checker.localChecks.find((each) => each.machineId === machineId)
     return check?.findings.some(({ error }) => error?.details?.['isQuestion'] === true) ?? false
@@ -77,7 +80,10 @@ export class SetupChecks {
     return codes.includes('ssh.secretNeeded') || codes.includes('ssh.passphraseNeeded')
   }
 
-  /** If the server belongs to a saved cluster, names that cluster in the finding and does not offer to leave the swarm. */
+  /**
+   * If the server is in a cluster that is saved in Swarmdeck, this adds the cluster's name to the finding.
+   * It also removes the offer to leave the swarm.
+   */
   #withSwarmNamed(check: Setup['checks'][number]): Setup['checks'][number] {
     const swarmId = check.facts?.swarm.clusterId ?? null
     const found = check.findings.find(({ about, severity }) => about === 'swarm' && severity === 'blocking')

@@ -4,7 +4,7 @@ import type { RunSpec } from './setupDocument.ts'
 import { findUnusedName, type SetupDeps } from './setupDeps.ts'
 import type { SetupState } from './setupState.ts'
 
-/** Saves the first server as a connection, which connects once the swarm exists. */
+/** Saves a connection to the first server. Swarmdeck connects once the swarm exists. */
 export async function saveConnection(
   { clusters }: SetupDeps,
   state: SetupState,
@@ -28,7 +28,10 @@ export async function saveConnection(
   return { id, added: true }
 }
 
-/** Removes the connection if the setup added it, and otherwise restores its name. Never rejects. */
+/**
+ * Removes the connection if the setup added it. Otherwise, restores the connection's original name. Never
+ * rejects.
+ */
 export async function releaseConnection(
   { clusters, nodeLinks, log }: SetupDeps,
   { connection, name }: RunSpec,

@@ -1,5 +1,5 @@
-// The stored form of a setup: the user's choices and the run's spec. It contains no secrets, and no check
-// results because those go stale.
+// The stored form of a setup, with the user's choices and the inputs of the run. Secrets are not included.
+// Neither are check results, which become outdated.
 import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
 import { setupChoices, swarmOptions, defaultVerifyImage } from '../../../shared/model/setup.ts'
@@ -15,7 +15,10 @@ export const machineSpec = z.object({
 })
 export type MachineSpec = z.infer<typeof machineSpec>
 
-/** The inputs of a run, plus the IDs that it discovers. Stored in the document's `scene` field. */
+/**
+ * The inputs of a setup run, plus the IDs that it gets from Docker. This is stored in the setup document's
+ * `scene` field.
+ */
 export const runSpec = z.object({
   setupId: z.string(),
   kind: z.enum(['new', 'join']),
@@ -33,7 +36,10 @@ export const runSpec = z.object({
   managers: z.array(z.string()),
   /** The manager addresses (`host:port`) that servers were told to join. */
   doors: z.array(z.string()).default([]),
-  /** `hasRules` is true if existing swarm port rules must allow the new servers. `machineIds` lists the servers to restrict. */
+  /**
+   * `hasRules` is true if the swarm already has firewall rules that the new servers must be added to.
+   * `machineIds` lists the servers whose swarm ports will be restricted.
+   */
   firewall: z.object({ hasRules: z.boolean(), machineIds: z.array(z.string()) }).optional(),
   /** Node IDs by server ID, for servers that have joined. */
   nodeIds: z.record(z.string(), z.string()),
@@ -52,7 +58,10 @@ const currentDocument = z.object({
   scene: runSpec.nullable(),
   /** IDs of the servers on which a run has started an init or join. */
   begun: z.array(z.string()),
-  /** Set to `stopped` before a run starts, so that it is correct if the process is killed. */
+  /**
+   * This is set to `stopped` before a run starts, so that the stored value is correct if Swarmdeck is
+   * killed.
+   */
   ended: z.enum(['stopped', 'undone', 'done']).nullable(),
   /** True if an undo has started but not finished. */
   isUndoing: z.boolean().default(false),

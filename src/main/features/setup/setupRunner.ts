@@ -33,7 +33,10 @@ export interface MachineSetup {
   }
   /** The names of the servers that an undo would remove. */
   machinesToRemove(): readonly string[]
-  /** `connectionId` is the connection to the existing swarm, or to a new swarm's first server. Throws `setup.notReady` or `setup.running`. */
+  /**
+   * Throws `setup.notReady` or `setup.running`.
+   * @param connectionId the connection to the existing swarm, or to the first server of a new swarm
+   */
   add(without: readonly string[], connectionId: string): AcceptedAction
   remove(): AcceptedAction
 }
@@ -60,7 +63,10 @@ export class SetupRunner implements MachineSetup {
     )
   }
 
-  /** For a new swarm, first saves the connection that the action runs on. Throws `setup.notReady` or `setup.running`. */
+  /**
+   * Runs the setup. For a new swarm, it first saves a connection, because every action needs one.
+   * Throws `setup.notReady` or `setup.running`.
+   */
   async run(skippedIds: readonly string[], caller: Caller): Promise<Operation> {
     this.#state.assertNotRunning()
     const connectionId = await this.#saveSpec(buildRunSpec(this.#checks.getSpecInput(skippedIds)))

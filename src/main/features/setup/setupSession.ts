@@ -164,7 +164,10 @@ export class SetupSession {
     }
   }
 
-  /** Returns the joined servers, which must stay in the draft. Empty during an undo, so a dead server can be removed. */
+  /**
+   * Returns the servers that have joined the swarm and therefore cannot be removed from the draft. The
+   * result is empty during an undo, so that the user can remove a dead server.
+   */
   #joinedMachines(): ReadonlyMap<string, string> {
     const { scene: spec, begun, isUndoing } = this.state.document
     if (isUndoing) return new Map()
@@ -176,7 +179,10 @@ export class SetupSession {
   }
 }
 
-/** Falls back to the previous run's spec, because check results are lost on restart. */
+/**
+ * If there are no check results, this uses the values from the previous run. Check results are lost when
+ * Swarmdeck restarts.
+ */
 function getNamesAndAddresses(input: RunSpecInput): Setup['places'] {
   const addresses = addressesOf(input)
   return Object.fromEntries(

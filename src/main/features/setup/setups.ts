@@ -16,7 +16,10 @@ const WATCH_THROTTLE_MS = 100
 /** How often to check for changes made by another process. */
 const POLL_INTERVAL_MS = 1000
 
-/** Methods that take an ID throw `setup.notFound`. They are documented in shared/contract/setup.ts. */
+/**
+ * A method that takes an ID throws `setup.notFound` if the ID is unknown. See shared/contract/setup.ts for
+ * each method's documentation.
+ */
 export class Setups {
   readonly #deps: SetupDeps
   readonly #sessions = new Map<string, SetupSession>()

@@ -1,4 +1,5 @@
-// Draft validation that the schema cannot express: unique servers, valid server references and an unused name.
+// Validates the parts of a setup draft that the schema cannot. Servers must be unique, references to
+// servers must be valid, and the name must be unused.
 import { AppError } from '../../../shared/errors.ts'
 import { connectionName, type Endpoint } from '../../../shared/model/connection.ts'
 import { machineEndpoint, type SetupChoices } from '../../../shared/model/setup.ts'
@@ -16,7 +17,7 @@ export interface ValidationContext {
 }
 
 /**
- * Also drops the plans and accepted findings of removed servers.
+ * If the patch removes a server, this also deletes the plan and the accepted findings for that server.
  * Throws `input.invalid` with a field path such as `choices.machines.2.way.host`.
  */
 export function applyChoicesPatch(

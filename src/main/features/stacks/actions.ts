@@ -43,7 +43,7 @@ export const stackActions = {
 }
 
 /**
- * Previews a rollback by planning the revision's files against the live stack.
+ * Previews a rollback by comparing the revision's files with the running stack.
  * Errors: `stack.revisionNotFound`, or any planning error.
  */
 async function restorePreview(

@@ -5,7 +5,7 @@ import { applyObject, createNetwork } from './applyObjects.ts'
 
 const labels = { 'com.docker.stack.namespace': 'shop' }
 
-/** A fake engine on which the same stack already has the secret shop_key with this value. */
+/** Creates a fake engine on which the stack already has the secret shop_key with the value `data`. */
 const engineWith = (data: string) =>
   fakeEngine(({ method, path, body }) => {
     if (path === '/secrets/create') {

@@ -81,8 +81,8 @@ export async function applyObject(
           cause: error,
         })
       }
-      // The object may be from an earlier attempt or a concurrent deploy. Continue with an update, which Docker
-      // rejects if the stored value differs.
+      // An earlier attempt or a concurrent deploy may have created the object. Update it instead. Docker rejects
+      // the update if the stored value differs.
     }
   }
   const { id } = existing

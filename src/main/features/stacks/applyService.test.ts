@@ -1,4 +1,4 @@
-// Updates that fail with "out of sequence" because the service's version changed before they arrived.
+// Tests updates that Docker rejects as "out of sequence" because someone else updated the service first.
 import { afterEach, expect, it } from 'vitest'
 import type { Json } from '../../core/compose/stackRequests.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'

@@ -121,9 +121,11 @@ export function assertUnchanged(planned: LiveService, live: LiveService, network
   const [before, current] = [canonicalizeSpec(planned.spec, networks), canonicalizeSpec(live.spec, networks)]
   if (stableStringify(before) === stableStringify(current)) return
   const { fields } = diffFields(serviceFields(before), serviceFields(current), undefined)
-  // The Docker CLI may replace a missing list with an empty one. Plans do not count that as a change either.
+  // Ignore differences that a plan would not show. For example, the Docker CLI may replace a missing list
+  // with an empty one.
   if (fields.length === 0) return
-  // Report only field names: this goes to the audit log, and a value such as a command may contain a password.
+  // Report only the field names. The error goes to the audit log, and a value such as a command may contain
+  // a password.
   const changes = fields.map(({ name }) => name)
   throw new AppError(
     'engine.conflict',

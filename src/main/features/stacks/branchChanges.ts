@@ -20,7 +20,7 @@ export interface BranchComparison {
 export interface StackBranchStatus extends BranchComparison {
   /** When the last deploy started, if it succeeded. */
   readonly deployedAt: string | null
-  /** Start time of the last deploy if it was a rollback to an older commit, otherwise null. */
+  /** If the last deploy was a rollback to an older commit, this is its start time. Otherwise, it is null. */
   readonly rolledBackAt: string | null
   /** True if the last deploy is still in progress but its tasks cannot start. */
   readonly isStuck: boolean
@@ -66,8 +66,8 @@ export class BranchChanges {
   }
 
   /**
-   * After a rollback, compares the branch with the commit that was rolled back, so that this commit is not
-   * automatically deployed again.
+   * Checks the branch for changes to deploy. After a rollback, it compares the branch with the commit that
+   * the rollback reverted. This prevents that commit from being redeployed automatically.
    * @param history newest first
    */
   async news(
@@ -135,7 +135,8 @@ export function isDeployStuck(
     ({ id, crashLoop, overdue }) =>
       crashLoop !== null ||
       (overdue > 0 && nowMs - Date.parse(revision.at) >= UNSCHEDULED_GRACE_MS) ||
-      // With start-first, the old task keeps the replica count full, so also look for new tasks that stay pending.
+      // In a start-first update, the old task keeps running, so the replica count looks healthy. Also look for
+      // new tasks that stay pending.
       tasksOf(id).some(
         ({ phase, error, createdAt }) =>
           phase === 'pending' && error !== null && nowMs - Date.parse(createdAt) >= UNSCHEDULED_GRACE_MS,

@@ -1,4 +1,5 @@
-// How a plan compares a service: which fields differ, how they are shown, and whether tasks restart.
+// Tests how a deploy plan compares a service with its live spec. It covers the changed fields, their
+// display and task restarts.
 import { describe, expect, it } from 'vitest'
 import type { Json } from '../../core/compose/stackRequests.ts'
 import { canonicalizeSpec } from '../services/canonicalizeSpec.ts'

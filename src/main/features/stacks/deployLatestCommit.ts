@@ -1,4 +1,4 @@
-// Deploys the newest commit of a stack's repository without a plan review, if that is safe.
+// Deploys the newest commit from a stack's repository if the deploy plan is safe to apply without review.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
@@ -49,7 +49,8 @@ export async function deployNewest(
     signal,
   )
   try {
-    // Do not recreate a removed stack. Check the plan, which is more current than the cached cluster state.
+    // Do not recreate a stack that was removed. Detect this from the plan, which is more recent than the
+    // cached cluster state.
     if (pending.plan.items.every(({ kind, verb }) => kind !== 'service' || verb === 'create'))
       throw stackRemovedError(stack)
     if (stacks.revisions.list(swarmId, stack)[0]?.revision.id !== last.revision.id)

@@ -65,7 +65,7 @@ afterEach(async () => {
   for (const each of open.splice(0)) await each.close()
 })
 
-/** @param replicas the replica count of the listed services, which never get tasks */
+/** @param replicas the replica count of each listed service. These services never get any tasks. */
 async function deploy(
   services: readonly DesiredService[],
   handlePost: (request: FakeRequest) => FakeResponse | Promise<FakeResponse>,

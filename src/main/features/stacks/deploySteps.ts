@@ -1,5 +1,6 @@
 // Deploys in the same order as the Docker CLI: networks, secrets and configs, services, then pruning.
-// Independent steps run in parallel. The deploy does not wait for a service to converge before sending the next.
+// Independent steps run in parallel. Each service is deployed without waiting for the previous one to
+// converge.
 import { AppError } from '../../../shared/errors.ts'
 import type { StepStatus, StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
@@ -272,7 +273,7 @@ function describeSuccess({ plan }: PendingPlan, services: number): string {
   return all === 1 ? 'The service is up to date' : `All ${all} services are up to date`
 }
 
-/** The failures, how many services have converged, and what the rest are waiting for. */
+/** Describes the failures, the number of converged services, and what the other services are waiting for. */
 function describeProgress(
   services: readonly DesiredService[],
   results: ServiceResults,

@@ -10,9 +10,15 @@ export interface DesiredVolume {
   readonly name: string
   /** The services that mount it. */
   readonly services: readonly string[]
-  /** The driver (under `driver`) and its options, with passwords masked. Null for an external volume. */
+  /**
+   * The requested driver options, with passwords masked. The `driver` key holds the driver name. Null for an
+   * external volume.
+   */
   readonly asked: Options | null
-  /** A fingerprint of the passwords, so that they can be compared although they are masked in `asked`. */
+  /**
+   * A fingerprint of the passwords in the driver options. It allows comparing them, because `asked` has only
+   * masked values.
+   */
   readonly passwordMark: string
 }
 

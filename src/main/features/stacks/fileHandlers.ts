@@ -31,7 +31,10 @@ export function stackFileHandlers(
   }
 }
 
-/** Replaces possible secrets with `${NAME}` to hide them from the renderer. Values that the renderer sent are kept. */
+/**
+ * Replaces each value that may be secret with `${NAME}`, to hide it from the renderer. Values that came
+ * from the renderer are unchanged.
+ */
 const redactEnv = (all: StackSource['env'], sent: StackSource['env']): StackSource['env'] =>
   Object.fromEntries(
     Object.entries(all).map(([name, value]) => [

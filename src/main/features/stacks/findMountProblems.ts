@@ -8,7 +8,10 @@ import type { StackRequests } from '../../core/compose/stackRequests.ts'
 const MOUNTS = ['TaskTemplate', 'ContainerSpec', 'Mounts']
 const OPTIONS = ['VolumeOptions', 'DriverConfig', 'Options']
 
-/** Finds databases that mount a parent of their data folder, so their data ends up in an anonymous volume. */
+/**
+ * Finds databases that mount a volume on a parent of their data folder. Docker then stores the data in an
+ * anonymous volume instead.
+ */
 export function findHiddenDatabaseMounts(
   services: ReadonlyArray<{ readonly name: string; readonly spec: Json; readonly live: unknown }>,
 ): PlanFinding[] {
@@ -28,7 +31,8 @@ export function findHiddenDatabaseMounts(
 
 /**
  * Finds CIFS passwords with an unescaped comma, which the kernel treats as the end of the password.
- * @returns the findings, and the requests with those commas escaped so that the whole password gets masked
+ * @returns the findings and a copy of the requests. The copy escapes those commas, so that masking covers
+ * the whole password.
  */
 export function checkSharePasswords(
   requests: StackRequests,

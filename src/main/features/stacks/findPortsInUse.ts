@@ -1,5 +1,5 @@
-// Finds published ports that a container already uses on a node, which Swarm does not check. A host-mode task
-// would fail on that node, and an ingress port would take over the container's traffic.
+// Finds published ports that a container already uses on a node. Swarm does not check for this. A task
+// with a host-mode port would fail on that node. An ingress port would take over the container's traffic.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { PlanFinding } from '../../../shared/model/stack.ts'
 import type { Json } from '../../core/compose/stackRequests.ts'
@@ -39,7 +39,10 @@ export function findPortsInUse({ wanted, own, nodes, holders }: PortCheckContext
   )
 }
 
-/** An ingress port that another service uses is reported elsewhere as an error, because Swarm rejects it. */
+/**
+ * Ignores an ingress port that another service uses. Swarm rejects that conflict, so another check reports
+ * it as an error.
+ */
 const isConflict = ({ service }: PortHolder, port: PublishedPort, own: ReadonlySet<string>): boolean =>
   service === null || (port.host && !own.has(service))
 

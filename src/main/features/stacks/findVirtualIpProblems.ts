@@ -1,4 +1,5 @@
-// A service's name resolves to a virtual IP, which only a node with the ip_vs kernel module can forward.
+// A service's name resolves to a virtual IP. A node needs the ip_vs kernel module to forward traffic for
+// that IP.
 import type { PlanFinding } from '../../../shared/model/stack.ts'
 import { getPath, listOf, textOf } from '../../../shared/util/json.ts'
 import { formatList } from '../../core/actions/consequence.ts'

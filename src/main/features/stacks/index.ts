@@ -77,7 +77,10 @@ export function createStacksFeature(
   const library = createTemplateLibrary(libraryDeps)
   return {
     git,
-    /** Checks the stack's branch for changes. Null if the stack was removed, or redeployed during the check. */
+    /**
+     * Checks the stack's Git branch for changes. Returns null if the stack was removed. Also returns null if
+     * it was redeployed during the check.
+     */
     news: async (
       connectionId: string,
       stack: string,

@@ -21,7 +21,10 @@ export interface SourceWithInheritedVariables {
 export type LostVariables =
   { readonly revision: number; readonly names: readonly string[] } | { readonly revision: null }
 
-/** Adds the revision's variables, except those that the renderer sent or that have since changed in `.env`. */
+/**
+ * Adds the variables that were saved with the revision. A variable is skipped if the renderer sent a value
+ * for it, or if it has since changed in `.env`.
+ */
 export function withInheritedVariables(
   source: StackSource,
   { revisions, variables }: RevisionStores,
@@ -47,8 +50,10 @@ export function withInheritedVariables(
 }
 
 /**
- * Runs before planning, so that a lost variable is never silently replaced by a default.
- * Errors: `compose.invalid` if the files use a lost variable or, if the revision was deleted, any unset variable.
+ * Call this before planning, so that a default never silently replaces a variable whose saved value is
+ * lost.
+ * Throws `compose.invalid` if the files use such a variable. If the revision was deleted, every unset
+ * variable counts as lost.
  */
 export function assertNoLostVariables(
   lost: LostVariables,

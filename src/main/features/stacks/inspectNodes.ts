@@ -1,5 +1,5 @@
-// Queries each node for information that managers do not have: the stack's volumes, and containers that already
-// use the stack's published ports. Slow nodes are skipped.
+// Queries each node for the stack's volumes and for containers that use the stack's published ports.
+// Managers do not have this information. Slow nodes are skipped.
 import type { ActionTools, FoundVolume, VolumesByNode } from '../../core/actions/tools.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { stackOf } from '../../core/docker/fieldSchemas.ts'

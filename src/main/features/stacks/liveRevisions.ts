@@ -22,7 +22,7 @@ export interface LiveRevisions {
 
 /**
  * @param history newest first
- * @param scaledByLoad autoscaled services, whose replica count is not drift
+ * @param scaledByLoad the autoscaled services. A change to their replica count does not count as drift.
  */
 export function findLiveRevisions(
   history: readonly StoredRevision[],

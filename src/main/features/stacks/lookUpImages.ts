@@ -1,10 +1,11 @@
-// Resolves a stack's images in their registries through Docker, once each and a few at a time.
+// Asks Docker to look up a stack's images in their registries. Each image is looked up once, with limited
+// concurrency.
 import type { Engine } from '../../core/docker/engine.ts'
 import { resolveImage, unresolvedImage, type ResolvedImage } from '../../core/images/resolveImage.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
 
-/** Per image. Docker itself waits much longer for an unresponsive registry. */
+/** The timeout for each image lookup. Docker itself waits much longer for an unresponsive registry. */
 const LOOKUP_TIMEOUT_MS = 15_000
 const CONCURRENCY = 6
 

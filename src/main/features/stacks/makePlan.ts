@@ -73,8 +73,9 @@ export interface PlanOptions {
   /** False in a rollback, because secret values are not stored. */
   readonly hasSecretValue: (name: string) => boolean
   /**
-   * Returns true if `data` matches the value that Swarmdeck last deployed, or null if unknown. `data` is the
-   * content for a secret ID, or the registry credentials for a service ID.
+   * Returns true if `data` matches the value that Swarmdeck last deployed, or null if that value is unknown.
+   * If `id` is a secret ID, `data` is the secret's content.
+   * If `id` is a service ID, `data` is the service's registry credentials.
    */
   readonly isSameSecret: (id: string, data: string) => boolean | null
   /** The revision whose images should be pinned. */
@@ -300,8 +301,9 @@ const commandOf = ({ source, stack, prune, resolveImage }: PlanOptions): string 
 const taskRecord = z.looseObject({ ServiceID: z.string() })
 
 /**
- * Counts starting tasks as running, because GET /services does not distinguish them from tasks that exited
- * permanently. Lists tasks only if a service of the stack is short of replicas.
+ * Adds tasks that are still starting to the running count. GET /services cannot distinguish them from
+ * tasks that exited permanently. The task list is fetched only if a service in the stack is missing
+ * replicas.
  */
 async function withStartingTasks(
   engine: Engine,

@@ -1,5 +1,5 @@
-// Masks the values of secret variables wherever they were interpolated, such as in a command, before a plan
-// is shown or stored.
+// Masks the values of secret variables before a plan is shown or stored. It covers every field that they
+// were interpolated into, such as a command.
 import type { PlanField, PlanItem, StackSource } from '../../../shared/model/stack.ts'
 import { Files } from '../../core/compose/load/files.ts'
 import { dotEnvOf } from '../../core/compose/load/loadFiles.ts'
@@ -55,7 +55,8 @@ export function maskFields(values: readonly string[], fields: readonly PlanField
       text === null ? null : maskText(values, text),
     )
     if (before === undefined || after === undefined) return field
-    // Also mask the previous value, which Swarmdeck may not recognize as secret if the Docker CLI deployed it.
+    // Also mask the previous value. If it was deployed with the Docker CLI, Swarmdeck may not know that it is
+    // secret.
     const now = before !== null && before === field.now && after !== field.after ? MASKED_VALUE : before
     const isSame = now !== null && now === after && field.now !== field.after
     return { ...field, now, after: isSame ? `${now} (another value)` : after }

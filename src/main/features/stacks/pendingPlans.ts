@@ -1,4 +1,4 @@
-// Holds plans between review and deploy. They contain secrets, so they are only kept in memory.
+// Holds deploy plans while the user reviews them. Plans contain secrets, so they are kept only in memory.
 import type { FieldDigests } from '../services/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { NewObjectName, StackPlan, StackSource } from '../../../shared/model/stack.ts'

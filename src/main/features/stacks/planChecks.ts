@@ -1,4 +1,5 @@
-// Plan checks for names, service modes, bind mounts, images, health checks and drift.
+// Checks a deploy plan for problems with names, service modes, bind mounts, images, health checks and
+// drift.
 import { findSchedulers, isTrueLabel } from '../../../shared/model/cronjob.ts'
 import type { PlanFinding } from '../../../shared/model/stack.ts'
 import type { StackRequests } from '../../core/compose/stackRequests.ts'
@@ -24,7 +25,10 @@ const finding = (
   hint: string,
 ): PlanFinding => ({ severity, code, message, hint, item, place: null })
 
-/** A service name is a DNS label (63 characters). Secret and config names can have 64. */
+/**
+ * A service name is a DNS label, so it is limited to 63 characters. Secret and config names are limited to
+ * 64.
+ */
 export function findLongNames(requests: StackRequests): PlanFinding[] {
   const checkLength = (kind: string, name: string, maxLength: number): PlanFinding[] =>
     name.length <= maxLength
@@ -149,7 +153,10 @@ export function findImageProblems(
   })
 }
 
-/** Docker before 25 accepts a start interval but ignores it, so the first check runs after a full interval. */
+/**
+ * Before version 25, Docker ignores a health check's start interval. The first check then runs only after
+ * the regular interval.
+ */
 export function findIgnoredStartIntervals(
   services: readonly DesiredService[],
   nodes: readonly SwarmNode[],

@@ -1,4 +1,5 @@
-// Adds the serious exposure findings to a plan, and removes published ports from a stack's files.
+// Adds findings to a deploy plan if it would expose a service in a dangerous way. Also removes published
+// ports from stack files.
 import { isMap, isNode } from 'yaml'
 import { isDatabasePort, nonDatabasePorts } from '../../../shared/databases/databasePorts.ts'
 import { AppError } from '../../../shared/errors.ts'

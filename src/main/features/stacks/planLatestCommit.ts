@@ -1,4 +1,4 @@
-// Reads and plans the newest commit of the repository that a stack was deployed from.
+// Reads the newest commit from a stack's repository and creates a deploy plan for it.
 import { AppError } from '../../../shared/errors.ts'
 import { renameFileObject } from '../../../shared/compose/renameFileObject.ts'
 import {
@@ -16,7 +16,7 @@ import type { PendingPlan } from './pendingPlans.ts'
 import { planSource, type PlanRequest, type PlanContext } from './planSource.ts'
 import type { StoredRevision } from './revisionTable.ts'
 
-/** Used to keep a new commit from recreating a removed stack. */
+/** Automatic deploys check this, so that a new commit does not recreate a stack that was removed. */
 export const isRunning = ({ services }: Pick<ClusterState, 'services'>, stack: string): boolean =>
   [...services.values()].some((service) => service.stack === stack)
 

@@ -148,7 +148,8 @@ function findNameConflict(
       },
     ]
   }
-  // With CheckDuplicate off, older Docker versions create the swarm network alongside the local one.
+  // If CheckDuplicate is off, older Docker versions allow a swarm network and a local network to have the
+  // same name.
   if (holders.length === 0 || body['CheckDuplicate'] === false) return []
   return [
     {

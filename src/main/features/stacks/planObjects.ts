@@ -77,7 +77,10 @@ interface PlannedObject {
   readonly isUnknown?: boolean
 }
 
-/** Checks the size up front, because Docker would reject it only partway through the deploy. Skips objects with a driver, which have no data. */
+/**
+ * Checks the size before the deploy, because Docker would reject the object partway through. Objects that
+ * use a driver have no data and are skipped.
+ */
 function checkSize(kind: DesiredObject['kind'], name: string, body: Json): PlanFinding | null {
   const bytes = Buffer.byteLength(textOf(body['Data']), 'base64')
   if (body['Driver'] !== undefined || (bytes > 0 && bytes <= MAX_OBJECT_BYTES[kind])) return null
@@ -130,7 +133,7 @@ function planNewObject(
 
 /**
  * @param isSame whether a secret's content matches the live value, or null if unknown
- * @param sizeProblem ignored for an empty secret, which keeps its live value
+ * @param sizeProblem ignored if the secret is empty, because the deploy then keeps its current value
  */
 function planExistingObject(
   object: Omit<DesiredObject, 'verb'> & { readonly live: LiveObject; readonly newName: NewObjectName },

@@ -29,7 +29,10 @@ export function getRevision(
   throw new AppError('stack.revisionNotFound', `This revision of ${stack} is no longer available.`)
 }
 
-/** Returns the files and variables, or null if the variables are lost. Secret files are listed but not included. */
+/**
+ * Returns the revision's files and variables, or null if the saved variables are lost. Secret files are
+ * listed without their content.
+ */
 export function getRevisionSource(
   { document, revision }: StoredRevision,
   { variables }: Pick<StackTools, 'variables'>,
@@ -74,7 +77,7 @@ export async function planRevision(
   )
   if (prune !== undefined || pendingPlan.removed.every(({ name }) => added.has(name)))
     return { kept: targetRevision, held: pendingPlan }
-  // Pruning would also remove a service that did not come from a later revision, so plan again without pruning.
+  // Pruning would remove a service that no later revision added. Create the plan again without pruning.
   context.stacks.plans.drop(pendingPlan.plan.id)
   return { kept: targetRevision, held: await createPlan(false) }
 }

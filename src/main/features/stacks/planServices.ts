@@ -76,7 +76,8 @@ export function planServices(
       live: existing,
       changes,
       image,
-      // Use the image from the final spec, not the file: without a registry lookup, a manually changed image may be kept.
+      // Use the image from the final spec, not from the stack file. If the registry lookup is skipped, the spec
+      // may keep an image that was set manually.
       keepsLogin: keepsCredentials(existing, imageOf(spec), found),
       ...(found?.failure !== undefined && { lookupError: found.failure.reason }),
     }

@@ -33,7 +33,10 @@ export interface PlanRequest {
   readonly matchingIds?: ReadonlySet<string>
   readonly prune: boolean
   readonly resolveImage: StackPlan['resolveImage']
-  /** Set for a rollback. Pins that revision's images and suppresses the warning about outdated files. */
+  /**
+   * The revision to roll back to, if this is a rollback. The plan then uses that revision's exact images and
+   * does not warn about outdated files.
+   */
   readonly rollbackTarget?: StoredRevision
   /** True for automatic deploys, which skip unchanged services. */
   readonly isUnattended?: boolean

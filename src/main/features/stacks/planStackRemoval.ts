@@ -1,4 +1,5 @@
-// Finds the objects to remove with a stack, and which of them other services still use.
+// Finds the objects to remove with a stack. Also finds which of them are still used by services outside
+// the stack.
 import type { LiveNetwork, LiveObject, LiveService, LiveSwarm } from './liveStack.ts'
 import { getPath, listOf, textOf } from '../../../shared/util/json.ts'
 

@@ -1,5 +1,6 @@
-// Plans a stack's volumes. Swarm does not create them: each node does when a task first mounts one. If the node
-// already has a volume with that name, it is reused and the options in the file are ignored.
+// Plans a stack's volumes. A deploy does not create volumes. Each node creates a volume when a task first
+// mounts it. If the node already has a volume with that name, Docker reuses it and ignores the options in
+// the stack file.
 import { byName } from '../../../shared/text/naturalSort.ts'
 import { volumeKind } from '../../../shared/storage/shareOptions.ts'
 import { extractPasswords } from '../../../shared/storage/volumeOptions.ts'
@@ -236,7 +237,10 @@ function shareNote(locations: readonly VolumeLocation[]): string {
   return `A share on ${names(locations.filter(isShare))}${rest}`
 }
 
-/** Warns about nodes that lack the external volume for a network share. Docker would create an empty local volume there. */
+/**
+ * Warns if an external volume is a network share but is missing on some nodes. Docker would create an
+ * empty local volume on those nodes.
+ */
 function findMissingShare(
   { name, services }: DesiredVolume,
   share: VolumeLocation,

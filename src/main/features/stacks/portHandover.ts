@@ -1,5 +1,5 @@
-// Moves a published port between services of a stack. SwarmKit rejects a port that another service has, so the
-// current owner must be updated first.
+// Moves a published port from one service in a stack to another. SwarmKit rejects a port that is in use,
+// so the service that gives up the port must be updated first.
 import type { PlanFinding } from '../../../shared/model/stack.ts'
 import { getDockerMessage } from '../../core/docker/engineRequest.ts'
 import { formatList } from '../../core/actions/consequence.ts'
@@ -42,7 +42,7 @@ export function groupInPortOrder<T extends ServiceUpdate>(services: readonly T[]
   return groups
 }
 
-/** Finds services that need each other's ports, which Docker rejects in any order. */
+/** Finds services that swap ports with each other. Docker rejects these updates in any order. */
 export function findPortCycles(services: readonly ServiceUpdate[]): PlanFinding[] {
   const owners = findPortOwners(services)
   const cycle = services.map(({ name }) => name).filter((name) => findDependencies(name, owners).has(name))

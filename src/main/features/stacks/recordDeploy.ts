@@ -21,7 +21,10 @@ export interface DeployRecorder {
   readonly settle: (updates: AsyncIterable<StepStatus>) => AsyncIterable<StepStatus>
   /** Call for each secret or config that Docker accepts, so that later plans can detect a changed secret. */
   readonly onObject: (object: DesiredObject, id: string) => void
-  /** Call with a service's new registry credentials, or with '' if it has none or was rolled back. */
+  /**
+   * Call with a service's new registry credentials. Pass an empty string if the service has no credentials
+   * or was rolled back.
+   */
   readonly onLogin: (id: string, login: string) => void
 }
 
@@ -49,7 +52,8 @@ export async function recordDeploy(
     updated: count('update', 'replace'),
     removed: count('remove'),
   }
-  // Carry existing fingerprints forward, or they would be lost when old revisions are pruned.
+  // Copy the existing secret fingerprints to the new revision. Otherwise, they would be lost when old
+  // revisions are pruned.
   const liveIds = new Set([...live.services, ...live.secrets].map(({ id }) => id))
   const fingerprints = Object.fromEntries(
     Object.entries(collectFingerprints(history, stacks.marks)).filter(([id]) => liveIds.has(id)),
@@ -108,7 +112,10 @@ export async function recordDeploy(
   }
 }
 
-/** Compares `source` with the last deploy's source. The Git fetch time is ignored, unless that deploy was a rollback. */
+/**
+ * Compares `source` with the files of the last deploy. The time of the Git fetch counts as a difference
+ * only if that deploy was a rollback.
+ */
 function isSameSource(history: readonly StoredRevision[], source: StackSource): boolean {
   const sources = history.map(({ document }) => document.source)
   const [newest] = sources

@@ -1,5 +1,5 @@
-// The Docker CLI sends every service on every deploy, even if it is unchanged. That has effects: a job runs
-// again, exited tasks restart, and a paused update resumes.
+// The Docker CLI updates every service on every deploy, even an unchanged service. Such an update reruns a
+// job, restarts exited tasks and resumes a paused update.
 import { z } from 'zod'
 import { text, numberOrZero } from '../../core/docker/fieldSchemas.ts'
 

@@ -24,7 +24,10 @@ const stackObject = (name: string, more = {}) => ({
   Spec: { Name: `shop_${name}`, Labels: stackLabels, ...more },
 })
 
-/** @param users services outside the stack `shop` that use its secret `key` and its network `front` */
+/**
+ * @param users the names of services outside the `shop` stack that use the stack's `key` secret and
+ * `front` network
+ */
 async function swarm(users: readonly string[], secrets = ['key', 'pin'], configs = ['motd']) {
   const uses = {
     Networks: [{ Target: 'id-front' }],

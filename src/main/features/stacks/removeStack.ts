@@ -1,5 +1,9 @@
-// Removes a stack: services, then secrets and configs, networks once the tasks have stopped, and finally the
-// selected volumes. Objects that are still in use are skipped and reported at the end.
+// Removes a stack in this order:
+// 1. Services
+// 2. Secrets and configs
+// 3. Networks, once the tasks have stopped
+// 4. The selected volumes
+// Objects that are still in use are skipped and reported at the end.
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'

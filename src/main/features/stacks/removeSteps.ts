@@ -129,7 +129,10 @@ export function waitForTasksStep(stack: string, services: readonly LiveService[]
 const NETWORK_TIMEOUT_MS = 90_000
 const RETRY_INTERVAL_MS = 1000
 
-/** Retries while a network is in use, unless a service outside the stack uses it. */
+/**
+ * If a network is still in use, the step retries its removal. It does not retry if a service outside the
+ * stack uses the network.
+ */
 export function removeNetworksStep(
   networks: readonly Removable[],
   usedByOthers: readonly ObjectInUse[],
@@ -212,8 +215,8 @@ export interface VolumeToRemove {
 }
 
 /**
- * Removes each volume from its node, continuing after failures. Skips volumes that another service mounts,
- * because Docker protects a volume only while a container on that node uses it.
+ * Removes each volume from its node, and continues after a failure. Volumes that another service mounts
+ * are skipped. Docker itself protects a volume only while a container on that node uses it.
  */
 export function removeVolumesStep(
   volumes: readonly VolumeToRemove[],

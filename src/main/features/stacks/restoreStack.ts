@@ -1,4 +1,4 @@
-// Rolls back to an earlier revision, using the plan that the user reviewed or else a new plan.
+// Rolls a stack back to an earlier revision. If the user has not reviewed a plan, a new plan is created.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { PendingPlan } from './pendingPlans.ts'

@@ -1,4 +1,4 @@
-// A rollback pins the exact images that the revision ran, because their tags may have moved since.
+// A rollback deploys the revision's images by digest, because their tags may now point to other images.
 import type { PlanFinding } from '../../../shared/model/stack.ts'
 import { withPath } from '../../../shared/util/json.ts'
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
@@ -13,8 +13,9 @@ const fingerprintOf = (image: string): string | undefined =>
   digestsOf(serviceFields(withPath({}, imagePath, image)))['image']
 
 /**
- * Returns the images that a revision deployed, by service name. Unknown images are omitted. Older Swarmdeck
- * releases stored only a hash of each image, which is matched against the service's image history.
+ * Returns the images that a revision deployed, by service name. Unknown images are omitted. Older
+ * Swarmdeck releases stored only a hash of each image reference. For those revisions, the image is found
+ * by matching the hash against the service's image history.
  * @param uses the image history of all services
  */
 export function findRevisionImages(
@@ -47,8 +48,8 @@ export const withImages = (requests: StackRequests, images: ReadonlyMap<string, 
 })
 
 /**
- * Finds tags that may have moved since the revision.
- * @param digests the field digests of the new plan
+ * Finds tags that may point to a different image than when the revision was deployed.
+ * @param digests hashes of the field values in the new plan
  */
 export function findMovedTags(
   { document, revision }: StoredRevision,

@@ -37,7 +37,8 @@ export interface RevisionTable {
   /** Assigns the next revision number. */
   add(swarmId: string, input: NewRevision): StackRevision
   /**
-   * Imports a revision from another Swarmdeck instance, keeping its ID. It is renumbered if the stack has history.
+   * Imports a revision from another Swarmdeck instance and keeps its ID. If the stack already has revisions,
+   * the imported revision gets a new number.
    * @returns the IDs of pruned revisions, or null if nothing was added because the stack has a newer revision
    */
   adopt(swarmId: string, input: StoredRevision): string[] | null

@@ -19,8 +19,8 @@ export const exportRevision = (
 })
 
 /**
- * Appends the revisions that are newer than their stack's latest revision, and returns how many were added. Existing
- * revisions never change. Errors: `input.invalid`, `store.failed`.
+ * Imports each revision that is newer than the latest local revision of its stack. Existing revisions
+ * never change. Returns the number of revisions added. Errors: `input.invalid`, `store.failed`.
  * @param incoming oldest first
  */
 export async function importRevisions(

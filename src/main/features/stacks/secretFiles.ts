@@ -1,4 +1,4 @@
-// Removes secrets, and anything that may be a secret, from a stack's files before they are stored.
+// Removes known and suspected secrets from a stack's files before the files are stored.
 import type { StackFile, StackSource } from '../../../shared/model/stack.ts'
 import type { ComposeFile } from '../../core/compose/composeFile.ts'
 import { bytesOf } from '../../core/compose/load/decodeText.ts'
@@ -18,8 +18,9 @@ export function secretFilesOf({ read }: ComposeFile, source: StackSource): strin
 }
 
 /**
- * Prepares stack files for storage by dropping files that only secrets use. Also drops unreferenced files, which
- * may be left over from a secret that is now external. In the result, `kept` lists the dropped secret files.
+ * Prepares stack files for storage by dropping the files that only secrets use. Unreferenced files are
+ * dropped too, because they may hold a secret that is now declared external. In the result, `kept` lists
+ * the paths of the dropped secret files.
  * The caller must encrypt `env` before storing it.
  */
 export function toStoredSource(source: StackSource, file: ComposeFile): StackSource {
@@ -35,7 +36,8 @@ export function toStoredSource(source: StackSource, file: ComposeFile): StackSou
         .map((each) => textOf(each).trimEnd()),
     )
   const [secrets, unreferenced] = [contents(true), contents(false)]
-  // If a value equals the content of an unreferenced file, it is secret only if its variable has a secret-like name.
+  // A variable's value may match the content of an unreferenced file. Such a value counts as secret only if
+  // the variable's name suggests a secret.
   // A multiline value is always treated as a private key.
   const isSecret = (name: string, value: string): boolean =>
     value !== '' &&
@@ -61,8 +63,8 @@ export function withoutSecrets(source: StackSource, secretFiles: readonly string
 const textOf = (file: StackFile): string => Buffer.from(bytesOf(file)).toString()
 
 /**
- * Replaces `NAME=secret` with `NAME` in `.env`, which would otherwise expose secrets created from variables.
- * A bare name takes its value from the environment, both in `.env` and in an env_file.
+ * Replaces `NAME=secret` with `NAME` in `.env`, so that the stored file does not expose secrets that come
+ * from variables. In `.env` or an env_file, a name without a value takes its value from the environment.
  */
 function redactDotEnv(
   file: StackFile,

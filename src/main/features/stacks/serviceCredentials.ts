@@ -7,9 +7,11 @@ import type { LiveService } from './liveStack.ts'
 import type { LookedUpImage } from './lookUpImages.ts'
 
 /**
- * Whether the service should keep its current registry credentials, which may be newer (for example, set by CI).
- * Swarmdeck sends its saved credentials only if the registry just accepted them, the image repository
- * changes, or the service is new.
+ * Returns true if the service should keep its current registry credentials. They may be newer than
+ * Swarmdeck's, for example if CI set them. Swarmdeck sends its saved credentials only in these cases:
+ * - The registry has just accepted them.
+ * - The image repository changes.
+ * - The service is new.
  * @param image the image that will be deployed
  * @param found null if the image was not looked up
  */
@@ -26,15 +28,18 @@ export function keepsCredentials(
   return !wasAccepted && current.registry === desired.registry && current.path === desired.path
 }
 
-/** Selects the spec (current or previous) from which Docker takes registry credentials if an update sends none. */
+/**
+ * If an update has no registry credentials, Docker reuses them from the current or the previous spec. This
+ * selects which spec to use.
+ */
 export const getCredentialSource = (
   { spec, imageBefore = '' }: LiveService,
   image: string,
 ): RegistryAuthSource => getRegistryAuthSource(image, imageOf(spec), imageBefore)
 
 /**
- * Whether a service needs an update only to renew its credentials, so that nodes can still pull its image after
- * a password change. True only if the stored credentials are known to differ from the ones last sent.
+ * Returns true if the saved registry credentials are known to differ from those last sent for the service.
+ * The service then needs an update, so that nodes can still pull its image after a password change.
  */
 export function hasNewerCredentials(
   live: LiveService | null,

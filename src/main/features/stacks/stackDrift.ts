@@ -1,4 +1,5 @@
-// Finds manual changes since a stack's last deploy, with the live and the deployed value of each field.
+// Finds the manual changes made since a stack's last deploy. Each changed field has its current value and
+// its deployed value.
 import type { ServiceDrift, StackSource } from '../../../shared/model/stack.ts'
 import { canonicalizeSpec, digestsOf, serviceFields, type Fields } from '../services/index.ts'
 import { loadStackRequests } from './compareRevisions.ts'

@@ -1,4 +1,5 @@
-// Writes a change to a running service back to its stack's files, preserving comments, order and formatting.
+// Updates a stack's files to match a change that was made to a running service. Comments, key order and
+// formatting are preserved.
 import { isAlias, isMap, isScalar, isSeq, Scalar, YAMLMap, type Node } from 'yaml'
 import { AppError } from '../../../shared/errors.ts'
 import { getPath, listOf, textOf as stringOf } from '../../../shared/util/json.ts'
@@ -85,7 +86,8 @@ async function prepareChange(
       `${stack} was not deployed from this Swarmdeck instance, so its file is not available.`,
     )
   const { number, outcome } = from.revision
-  // Do not edit the files of a failed deploy. Revisions from single-service updates have no plan and are allowed.
+  // Do not edit the files of a failed stack deploy. A revision without a plan comes from updating a single
+  // service, and its files can be edited even if that update failed.
   if (from.document.plan !== null && /^(?:failed|rolledBack|stopped)$/.test(outcome))
     throw fileUnchangedError(`Revision ${number} of ${stack} did not finish deploying.`)
   const source = getRevisionSource(from, tools.stacks)

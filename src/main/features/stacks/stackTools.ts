@@ -37,7 +37,7 @@ export interface VariableStore {
   get(revisionId: string, names: readonly string[]): Readonly<Record<string, string>> | null
 }
 
-/** Fingerprints are encrypted alongside a revision's variables, and deleted with them. */
+/** Secret fingerprints are stored encrypted with a revision's variables. Both are deleted together. */
 export interface FingerprintStore {
   /** Merges with the revision's existing fingerprints. */
   save(revisionId: string, marks: SecretFingerprints): Promise<void>

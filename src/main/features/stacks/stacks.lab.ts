@@ -272,7 +272,7 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
     const known = await plan(stackFile(), { files: { 'key.txt': 'another' } })
     expect(known.findings[0]).toMatchObject({ code: 'plan.dataChanged', newName: { name: 'labst_key_v2' } })
 
-    // For a secret created elsewhere, Docker reports the conflict before any service is changed.
+    // If the secret was created outside Swarmdeck, Docker reports the conflict before any service is changed.
     await clean()
     deployByCli(stack, { 'stack.yml': stackFile(), 'key.txt': 'hush', 'motd.txt': 'hello' })
     const secret = await deploy(stackFile({ version: '2.0' }), { files: { 'key.txt': 'another' } })

@@ -46,7 +46,8 @@ export function checkUnattendedPlan(
   for (const service of services) {
     const { name, live, spec, lookupError } = service
     const image = imageOf(spec)
-    // Ignore a failed lookup for an unchanged image without a digest, which may exist only on the nodes.
+    // Ignore the failed lookup if the image is unchanged and has no digest. Such an image may exist only on
+    // the nodes.
     const isLocalImage = live !== null && imageOf(live.spec) === image && !image.includes('@')
     if (lookupError !== undefined && !isLocalImage)
       // Unlike `stack.blocked`, this error code makes the automation rule retry the deploy.
@@ -64,7 +65,8 @@ export function checkUnattendedPlan(
     if (versionError !== null)
       throw deployBlockedError(plan.stack, 'majorVersion', versionError.message, versionError.hint)
     const isJobRunning = current !== undefined && runsToCompletion(current) && current.running > 0
-    // Wait for a running job only if the commit leaves it unchanged, because the commit may fix a hanging job.
+    // Wait for a running job only if the commit does not change that job. A commit that changes it may be the
+    // fix for a hanging job.
     const isUnrelated = settingsOf(pending.digests[name]) === settingsOf(lastRevision.document.digests[name])
     if (service.changes && isJobRunning && isUnrelated)
       throw new AppError(
@@ -115,8 +117,8 @@ function repeatsEarlierRollback(
     (each) => ['converged', 'rolledBack'].includes(each.revision.outcome) && matches(each),
   )
   if (history[index]?.revision.outcome !== 'rolledBack') return false
-  // A revision's outcome covers the whole stack. If this service still runs that revision, the rollback
-  // affected a different service.
+  // A revision is marked as rolled back if any service in the stack was rolled back. If this service still
+  // runs the revision, a different service caused that outcome.
   if (imageOf(spec) === imageOf(live.spec) && history.slice(0, index).every(matches)) return false
   const baseline = history.slice(index).find(({ revision }) => revision.outcome === 'converged')
   return baseline === undefined || !matches(baseline)

@@ -125,7 +125,7 @@ describe('uploading a project', () => {
       expect(await send(next, db)).toEqual(['my data'])
       const all = 'cat conf my*/CURRENT my*/sub/x; ls my*'
       expect(onHost(all)).toBe('22\n13.log\n5.log\nCURRENT\nsub')
-      // The folder also survives if none of its files are sent, or if it is no longer mounted.
+      // The folder is also kept if the upload has none of its files, or if no service mounts it anymore.
       expect(await send({ conf: '2' }, db)).toEqual([])
       expect(await send({ conf: '2' })).toEqual([])
       expect(await send({ conf: '2' })).toEqual([])

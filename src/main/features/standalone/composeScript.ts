@@ -1,5 +1,6 @@
-// Scripts that unpack a project on the host and run Compose. No secret appears on a command line: files arrive
-// as a tar on stdin, and variables are part of the script, which is also sent on stdin.
+// Shell scripts that unpack a project on the host and run Compose. Secrets never appear on a command line.
+// Files are sent as a tar archive on stdin. Variables are embedded in the script, which is also sent on
+// stdin.
 import type { ComposeProject } from '../../../shared/contract/standalone.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import { isComposeV1, type ComposeCli } from './findCompose.ts'
@@ -105,8 +106,9 @@ export function upScript(
 }
 
 /**
- * Uses the files from Swarmdeck's last `up` if they exist. Otherwise Compose v2 works from the container labels,
- * while v1 needs the files that the project was started from.
+ * Builds the script for `compose down`. It uses the files from Swarmdeck's last `compose up` if they
+ * exist. Without those files, Compose v2 uses the container labels. Compose v1 needs the files that the
+ * project was started from.
  */
 export function downScript(
   cli: ComposeCli,
@@ -133,15 +135,17 @@ export function downScript(
   ].join('\n')
 }
 
-// Decides on the host which files to replace, remove or keep. Works with dash and BusyBox, and starts no process
-// for an unchanged file.
+// The merge script runs on the host and decides which files to replace, remove or keep. It works with dash
+// and BusyBox. It does not spawn a process for an unchanged file.
 
 /**
  * Moves .swarmdeck.in/files into the project folder. Paths given as arguments are always replaced.
  *
- * In .swarmdeck.in, `mounts` lists the paths that services can write to, and `stays` lists paths that are still
- * needed but were not sent. Removed paths are written to `gone`. `.swarmdeck.files` records the checksums,
- * permissions and mounts of the last upload. Files are renamed into place, so a kill never leaves a partial file.
+ * - `.swarmdeck.in/mounts` lists the paths that services can write to.
+ * - `.swarmdeck.in/stays` lists the paths that are still needed but were not uploaded.
+ * - `.swarmdeck.in/gone` receives the paths that the script removed.
+ * - `.swarmdeck.files` records the checksums, permissions and mounts of the last upload.
+ * Files are moved with a rename, so killing the script never leaves a partial file.
  */
 const mergeScript = `
 work=.swarmdeck.in

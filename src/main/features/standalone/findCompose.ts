@@ -68,7 +68,10 @@ export async function findCompose(
   return { shell, command: found.command, version: found.version, asRoot, preamble }
 }
 
-/** Prints one key=value line each for the command, its version, and the daemon id or Docker's error. */
+/**
+ * Prints three key=value lines: the Compose command, its version and the daemon ID. If Docker fails, its
+ * error replaces the daemon ID.
+ */
 const detectScript = [
   'c=; v=',
   'if v=$(docker compose version --short 2>/dev/null); then c="docker compose"',

@@ -1,4 +1,5 @@
-// Before an update, checks the host for previously sent files and for variables that are set there.
+// Before a project is updated, checks which files were uploaded to the host earlier and which variables
+// are set there.
 import { dirname, join } from 'node:path/posix'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import { projectFolderLine } from './composeScript.ts'

@@ -1,4 +1,5 @@
-// Compose projects on a host outside any swarm, run by its Compose v2 and verified with the Docker CLI.
+// Tests Compose projects on a host that is not in a swarm. The host runs Compose v2, and the Docker CLI
+// verifies the results.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, noBase, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import { formatOperation } from '../../../testing/lab/labApp.ts'

@@ -13,7 +13,10 @@ import { modeForContent } from '../../core/platform/fileModes.ts'
 import { parseComposeRoot, findReferencedFiles } from '../stacks/index.ts'
 import { isRecord, listOf, recordOf } from '../../../shared/util/json.ts'
 
-/** Archive entry that lists the paths services can write to, one per line. Not included in the file count. */
+/**
+ * The name of the archive entry that lists writable mount paths, one per line. This entry is not included
+ * in the file count.
+ */
 export const mountsFile = '.swarmdeck.mounts'
 /** Archive entry that lists `keptPaths`, one per line. */
 export const keepListFile = '.swarmdeck.stays'
@@ -113,8 +116,9 @@ export async function createProjectBundle(
 }
 
 /**
- * Finds the paths and images that the Compose files refer to. Referenced files are uploaded even if .dockerignore
- * excludes them, except in writable folders, which hold the data of local containers.
+ * Finds the paths and images that the Compose files refer to. Referenced files are uploaded even if
+ * .dockerignore excludes them. Writable folders are an exception, because they hold data from containers
+ * on this computer.
  */
 function findReferences(source: StackSource): {
   needed: string[]
@@ -255,7 +259,8 @@ function findImageSources(text: string, lookup: Lookup): ImageSources {
             value === null ? name : `${name}=${interpolate(value)}`,
           )
         : listOf(args).map(interpolate)
-      // An argument without a value uses the variable of the same name, or else the Dockerfile's default.
+      // A build argument without a value uses the variable with the same name. If that is unset, the
+      // Dockerfile's default applies.
       const pairs = rawArgs.flatMap((each) => {
         const [name = '', value = lookup(name)] = each.split(/=(.*)/s)
         return value === undefined ? [] : [[name, value] as const]

@@ -25,8 +25,9 @@ export function findSavedCredentials(
 }
 
 /**
- * Returns the host user's config.json with the saved credentials merged in. Skips credentials that the registry
- * rejects, so that they do not override the host's. The result contains secrets: send it only over stdin.
+ * Returns the host user's Docker config.json with Swarmdeck's saved credentials added. Credentials that
+ * the registry rejects are skipped, so that they do not override those on the host. The result contains
+ * secrets, so send it only over stdin.
  * @param log never receives secrets
  * @returns null if no credentials remain. Throws shell errors and the signal's reason.
  */
@@ -88,8 +89,8 @@ function mergeCredentials(hostConfig: string, logins: readonly RegistryAuthConfi
   for (const { serveraddress, username = '', password = '', identitytoken } of logins) {
     const auth = Buffer.from(`${username}:${password}`).toString('base64')
     auths[serveraddress] = identitytoken === undefined ? { auth } : { auth, identitytoken }
-    // Docker ignores `auths` if a credential helper is configured. An empty helper name disables the helper for
-    // this registry, but breaks builds in Compose v1, so set it only if a helper is configured.
+    // Docker ignores `auths` if a credential helper is configured. An empty helper name disables the helper
+    // for this registry. Set it only when needed, because it breaks builds in Compose v1.
     if (config['credsStore'] || credHelpers[serveraddress]) credHelpers[serveraddress] = ''
   }
   return JSON.stringify({ ...config, auths, credHelpers })

@@ -1,5 +1,5 @@
-// Checks that the name of a migration's new volume is free. If a node already has a volume with that name, Docker
-// mounts it and ignores the requested options.
+// Checks that no volume already has the name that a migration will use. Otherwise, Docker would mount the
+// existing volume and ignore the requested options.
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { formatList } from '../../core/actions/consequence.ts'
@@ -13,10 +13,12 @@ export interface NodeRef {
 const TIMEOUT_MS = 12_000
 
 /**
- * Returns the volume to migrate to. If the request copies no data and sets no options, an existing volume is
- * reused, which is how a migration is undone.
- * Errors: `input.invalid` for `name` if the volume exists with different options on any node, or exists at all
- * on a node in `copiedOn`. Connection errors are thrown only for nodes in `copiedOn`.
+ * Returns the volume to migrate to. A request that copies no data and sets no options reuses an existing
+ * volume. This is how a migration is undone.
+ * Throws `input.invalid` for `name` in these cases:
+ * - Any node has the volume with different options.
+ * - A node in `copiedOn` already has the volume.
+ * Connection errors are thrown only for nodes in `copiedOn`.
  */
 export async function checkVolumeName(
   requested: VolumeSpec,

@@ -13,7 +13,8 @@ import type { VolumeSpec } from './volumeApi.ts'
 export const copyLabel = 'swarmdeck.volume-copy'
 
 /**
- * Pulls the image if needed, waits for the container even across reconnects, and always removes it.
+ * Runs the copy in a temporary container, and pulls its image if needed. It keeps waiting after a
+ * reconnect and always removes the container.
  * Errors: `image.unresolved`, `volume.mountFailed`, `input.invalid` if data would be overwritten,
  * `host.commandFailed` with cp's output, or the signal's abort reason.
  */

@@ -4,22 +4,28 @@ import { AppError } from '../../../shared/errors.ts'
 /** Chosen so that they do not collide with the exit codes of cp or the shell. */
 const exitCodes = { samePlace: 81, taken: 82, ownersLost: 83, differs: 84 } as const
 
-/** `check` is a dry run. `verify` copies and compares checksums. `copy` skips the comparison, for a source that is still in use. */
+/**
+ * `check` is a dry run.
+ * `verify` copies the files, then compares their checksums.
+ * `copy` copies without comparing. Use it if the source volume is still in use.
+ */
 export type CopyMode = 'check' | 'copy' | 'verify'
 
 /** Arguments: the source folder, the target folder, a unique name for the probe file, and the `CopyMode`. */
 const script = [
   'from=$1 to=$2 probe=$3 mode=$4',
-  // Detect whether source and target are the same share, mounted by different server names or options. cp would
-  // then truncate each file before reading it. Write a probe file to the target and look for it in the source.
-  // Search two levels deep, because copying a share into its own subfolder would fill it up.
+  // The source and target may be the same share, mounted with different server names or options. cp would
+  // then truncate each file before reading it. To detect this, write a probe file to the target and look for
+  // it in the source. Search two levels deep, because copying a share into its own subfolder would fill the
+  // share.
   'echo "Swarmdeck looks where this shows" >"$to/$probe" || exit 1',
   'shows=',
   'for each in "$from/$probe" "$from"/*/"$probe" "$from"/*/*/"$probe"; do',
   '  [ ! -e "$each" ] || shows=yes',
   'done',
-  // If a share forbids chown (root_squash) or has a single owner (CIFS), BusyBox cp only warns and exits with 0.
-  // Detect that with a test chown, using a source file's owner that is neither root nor the target's default owner.
+  // Some shares cannot preserve file owners (NFS with root_squash, or CIFS). BusyBox cp then only warns and
+  // exits with 0, so test chown explicitly. The test uses the owner of a source file. That owner must differ
+  // from root and from the target's default owner.
   'owner() { set -- $(ls -dln "$1"); echo "$3:$4"; }',
   'made=$(owner "$to/$probe") lost=',
   'other=$(find "$from" ! -user 0 ! "(" -user "${made%:*}" -group "${made#*:}" ")" | head -n 1)',
@@ -35,7 +41,8 @@ const script = [
   '  [ -e "$to/$name" ] || [ -L "$to/$name" ] || continue',
   // An unmatched glob expands to itself.
   '  [ -e "$each" ] || [ -L "$each" ] || continue',
-  // Many file systems have their own lost+found, which is not a conflict if that folder is empty in the source.
+  // Many file systems have a lost+found folder. It does not count as a conflict if it is empty in the
+  // source.
   '  [ "$name" != lost+found ] || [ -n "$(ls -A "$each")" ] || continue',
   '  echo "taken $name"',
   `  exit ${exitCodes.taken}`,

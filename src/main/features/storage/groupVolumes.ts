@@ -1,4 +1,5 @@
-// Groups the volumes of all nodes by name, with their differences, users and mount failures.
+// Groups the volumes of all nodes by name. Each group lists the differences between nodes, the services
+// that use the volume and any mount failures.
 import type { FailedMount, NodeVolume, Volume, VolumeFailure } from '../../../shared/model/volume.ts'
 import { volumeKind } from '../../../shared/storage/shareOptions.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
@@ -90,7 +91,10 @@ function findDifferences(
   return [...new Set(differs)]
 }
 
-/** Returns mount failures by volume name. An error that names no volume is attributed only if the service has just one. */
+/**
+ * Returns mount failures by volume name. If an error does not name a volume, it is included only if the
+ * service has exactly one volume.
+ */
 export function findMountFailures(
   mounts: ServiceMounts,
   { tasks, services, nodes }: Pick<ClusterState, 'tasks' | 'services' | 'nodes'>,

@@ -29,8 +29,9 @@ const smallImagePattern = /(?:^|\/)(?:busybox|alpine)(?::|@|$)/
 const fallbackImage = 'busybox:stable'
 
 /**
- * Picks an image with a shell for share tests and copies, preferably one that needs no pull.
- * Prefers an image that a service uses, then one on the connected node, then BusyBox from Docker Hub.
+ * Picks an image with a shell, for testing shares and copying volumes. To avoid a pull, it prefers an
+ * image that a service uses, then any suitable image on the connected node. The fallback is BusyBox from
+ * Docker Hub.
  */
 async function findHelperImage(engine: Engine, state: ClusterState, signal: AbortSignal): Promise<string> {
   const used = [...state.services.values()].map(({ image }) => image.replace(/@sha256:.*$/, ''))

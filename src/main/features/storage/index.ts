@@ -64,7 +64,8 @@ export function createStorageFeature(
     publish: (id, shares) => clusters.setShares(id, shares),
     log: deps.log,
   })
-  // Share check results are not stored, so each process that shows a cluster's health runs its own checks.
+  // The results of network share checks are not stored. Each Swarmdeck process that shows cluster health
+  // therefore runs its own checks.
   if (deps.worksInBackground === true) void watch.run(work.signal, deps.shareCheckIntervalMs)
   return {
     profiles,

@@ -1,4 +1,5 @@
-// Migrations against a fake single-node swarm, with a focus on crash recovery and on leaving data intact.
+// Tests volume migrations against a fake single-node swarm. The focus is on crash recovery and data
+// safety.
 import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'
 import { z } from 'zod'
 import type { ActionInput } from '../../../shared/actions/index.ts'

@@ -1,5 +1,8 @@
-// Volume options are immutable, so a migration creates a new volume, optionally copies the data, switches the
-// services over one by one, and optionally removes the old volume.
+// Volume options cannot be changed, so a migration replaces the volume:
+// 1. Create a new volume.
+// 2. Optionally copy the data.
+// 3. Switch the services to the new volume, one at a time.
+// 4. Optionally remove the old volume.
 import { AppError } from '../../../shared/errors.ts'
 import type { DataRisk } from '../../../shared/model/dataRisk.ts'
 import { lowerFirst } from '../../../shared/text/strings.ts'

@@ -1,4 +1,5 @@
-// Side effects of migrations and mounts on rules and stack files, tested through the whole app on the demo swarm.
+// Tests how volume migrations and mounts affect automation rules and stack files. Runs the whole app on
+// the demo swarm.
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { keychain } from '../../../testing/appFixture.ts'
 import { connectTestApp, type LabApp } from '../../../testing/lab/labApp.ts'

@@ -1,4 +1,5 @@
-// Tests migrating to NFS on a real kernel: with a missing target folder, with a shared folder, and redeploying afterward.
+// Tests migrating a volume to NFS on a real kernel. It covers a missing target folder, a shared folder and
+// a later redeploy.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { share } from '../../../shared/model/share.ts'
 import { shareOptions } from '../../../shared/storage/shareOptions.ts'

@@ -47,8 +47,12 @@ export interface MigrationPlan {
 }
 
 /**
- * Errors: `engine.notFound` if the volume neither exists nor is mounted. `input.invalid` if a copy would mix data
- * or has no image, if the new name is taken, or if a required password is not stored.
+ * Throws `engine.notFound` if no node has the volume and no service mounts it.
+ * Throws `input.invalid` in these cases:
+ * - Copying would mix different data.
+ * - No image is available to run the copy.
+ * - The new name is taken.
+ * - A required password is not stored.
  */
 export async function planMigration(
   engine: Engine,
@@ -146,7 +150,10 @@ function assertDataReachable(
   )
 }
 
-/** Errors: `input.invalid` if source and target are nested, or if different data would be merged into one share. */
+/**
+ * Throws `input.invalid` if the source contains the target or the reverse. Also throws it if different
+ * data would be merged into one share.
+ */
 function selectCopySources(
   { copyFrom: from }: MigrateAction,
   held: readonly VolumeInstance[],

@@ -21,7 +21,7 @@ export async function previewMigration(action: MigrateAction, context: ActionCon
     .reduce((sum, { running }) => sum + running, 0)
   const hostnames = details.instances.map(({ node }) => node.hostname)
   const isRemoved = action.removeOld && hostnames.length > 0
-  /** Removing these volumes deletes their files, whereas a share's files stay on its server. */
+  /** Removing a local volume deletes its files. The files of a network share stay on the file server. */
   const local = details.instances.filter((each) => getVolumeLocation(each) === null)
   const alreadyExists =
     Object.keys(action.options).length === 0 && Object.keys(plan.newVolume.options).length > 0
@@ -113,7 +113,7 @@ export async function previewMigration(action: MigrateAction, context: ActionCon
 }
 
 /**
- * Adds the effect on each changed service's stack file.
+ * Adds to the preview how the change affects the stack file of each service.
  * @param stale the warning to show if a stack file is not updated
  */
 export async function withStackFiles(

@@ -116,7 +116,8 @@ async function updateRules(
     const engine = await tools.engine(signal)
     const users = (await readServiceMounts(engine, signal)).get(from) ?? []
     if (users.length === 0 || from !== to.name) return users.length > 0
-    // Both volumes have the same name, so only tasks outside the destination nodes use the old volume.
+    // The old and new volumes have the same name. A task uses the old volume only if it is not on a
+    // destination node.
     const filters = { service: users.map(({ id }) => id), 'desired-state': ['running'] }
     const names = { service: () => undefined, nodeName: () => undefined }
     const tasks = await readTasks(engine, filters, names, signal)

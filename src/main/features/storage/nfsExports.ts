@@ -11,8 +11,8 @@ const MAX_NODES = 6
 const EXIT_NOT_FOUND = 127
 
 /**
- * Runs `showmount -e` (NFS version 3) on one ready node after another, because a firewall may allow only some.
- * Errors: `volume.mountFailed` if the server responds to no node, `host.commandFailed` if no node has showmount.
+ * Runs `showmount -e` (NFS version 3) on each ready node in turn, because a firewall may block some nodes.
+ * Errors: `volume.mountFailed` if no node gets a response, `host.commandFailed` if no node has showmount.
  */
 export async function listNfsExports(
   tools: Pick<ActionTools, 'nodeHost'>,

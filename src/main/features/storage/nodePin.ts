@@ -24,7 +24,10 @@ export const withConstraints = (spec: RawSpec, constraints: readonly string[]): 
   },
 })
 
-/** Records a pin to `dataNodes` in the journal, replacing any previous pin. Returns the pinned spec without applying it. */
+/**
+ * Returns a spec that pins the service to `dataNodes`, without applying it. Records the pin in the
+ * journal, where it replaces any previous pin.
+ */
 export function addPin(
   { ID: id, Spec: spec }: RawService,
   dataNodes: readonly string[],
@@ -63,7 +66,7 @@ export async function pinService(
   if (apply(current) !== current.Spec) await changeService(engine, id, { apply }, signal)
 }
 
-/** Leaves a held pin in place. `releaseLater` removes that pin when the hold ends. */
+/** Keeps the pin if an unfinished service move still needs it. `releaseLater` removes that pin afterward. */
 export async function removePin(
   engine: Engine,
   pin: Pin,
@@ -121,7 +124,8 @@ export async function checkPin(
   if (update === 'updating' || update === 'rollback_started')
     return { state: 'waiting', reason: 'its update is still running' }
 
-  // Ignore pinned nodes that the constraints now exclude. The service was moved on purpose, such as by a restore.
+  // Ignore a pinned node if the service's constraints now exclude it. That means the service was moved on
+  // purpose, for example by a restore.
   const expected = pin.nodes.filter((id) => {
     const node = nodes.get(id)
     return node === undefined || meetsConstraints(node, constraintsOf(service.Spec))

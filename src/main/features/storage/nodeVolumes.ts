@@ -43,7 +43,10 @@ export type EngineVolume = Omit<NodeVolume, 'nodeId' | 'hostname'> & {
   readonly name: string
   /** A fingerprint of the volume's passwords. It never leaves the main process. */
   readonly passwordMark: string
-  /** Set for a cluster (CSI) volume, which every manager lists. Null for a node's own volume. */
+  /**
+   * The ID of a cluster (CSI) volume. Every manager lists these volumes. Null for a volume that belongs to
+   * one node.
+   */
   readonly clusterId: string | null
 }
 
@@ -60,7 +63,7 @@ export interface EngineContainer {
   readonly imageId: string
   /** The size of the writable layer, or 0 if sizes were not requested. */
   readonly sizeBytes: number
-  /** Names and ids of the networks that it is attached to, or will be once it starts. */
+  /** The names and IDs of the container's networks, including those that it joins when it starts. */
   readonly networks: readonly string[]
   /** Names of the volumes that it mounts. */
   readonly volumes: readonly string[]

@@ -2,7 +2,7 @@
 import { createHmac, randomBytes } from 'node:crypto'
 import { extractPasswords } from '../../../shared/storage/volumeOptions.ts'
 
-/** Random for each process, so that a leaked fingerprint reveals nothing. */
+/** Each process generates its own random key, so a leaked fingerprint reveals nothing about the password. */
 const key = randomBytes(32)
 
 /** @param options a volume's unmasked driver options */

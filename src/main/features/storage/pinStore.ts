@@ -1,4 +1,5 @@
-// The table `service_locations`: where a service last ran, and the temporary constraints that keep it there.
+// The `service_locations` table stores the nodes on which each service last ran. It also stores the
+// temporary constraints that keep a service on those nodes.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import type { LastLocation } from '../services/index.ts'

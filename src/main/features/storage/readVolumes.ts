@@ -20,7 +20,10 @@ export interface ReadVolumesDeps {
   readonly mounts?: ServiceMounts
 }
 
-/** Yields immediately, then after each node. Throws only if the manager cannot be read. */
+/**
+ * Yields an initial result immediately, then an update after each node responds. Throws only if the
+ * request to the manager fails.
+ */
 export async function* readVolumes(
   { engine, state, tools, mounts: known }: ReadVolumesDeps,
   sized: boolean,

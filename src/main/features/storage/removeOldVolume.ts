@@ -19,7 +19,8 @@ export const removeOldVolumeStep = (
   title: `Remove ${volume} from ${node.hostname}`,
   async *run(cluster: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
     for (let attempt = 1; ; attempt += 1) {
-      // Check on every attempt, because a redeploy could mount the volume again and would then find it empty.
+      // Before each attempt, check that no service mounts the volume. A redeploy may have mounted it again, and
+      // that service would then get an empty volume.
       const checkUnmounted = (engine: Engine, requestSignal: AbortSignal) =>
         assertNotMounted(engine, [volume], requestSignal)
       if ((yield* retryRequest(cluster, signal, checkUnmounted)) === null) return { state: 'stopped' }

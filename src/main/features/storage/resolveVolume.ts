@@ -1,5 +1,6 @@
-// Determines the driver and options of a volume to mount. If the action specifies none, they are copied from the
-// existing volume, so other nodes create an identical volume and its password never reaches the renderer.
+// Determines the driver and options for a volume mount. If the action specifies none, they are copied from
+// the existing volume. Other nodes then create an identical volume, and the renderer never needs the
+// password.
 import { z } from 'zod'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'

@@ -1,4 +1,5 @@
-// Shares that fail while tasks use them: the findings, alerts, metrics and errors must name the server.
+// Tests network shares that fail while tasks use them. The findings, alerts, metrics and errors must name
+// the file server.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { contract } from '../../../shared/contract/index.ts'
 import type { VolumeInventory } from '../../../shared/model/volume.ts'

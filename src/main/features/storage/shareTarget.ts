@@ -33,9 +33,11 @@ const MAX_MISSING_LEVELS = 4
 const PORTMAPPER_PORT = 111
 
 /**
- * Resolves if the node can mount the share, or immediately if the volume is not a share. Leaves nothing on the node.
- * @returns whether it created the folder
- * @throws AppError `volume.mountFailed`, with a `ShareFix` in `details.fix` if one is known; `image.unresolved`; `timeout`
+ * Checks that the node can mount the share, and leaves nothing behind on the node. Does nothing if the
+ * volume is not a share.
+ * @returns true if the share's folder was created
+ * @throws AppError `volume.mountFailed`. If a fix is known, `details.fix` holds a `ShareFix`.
+ * @throws AppError `image.unresolved` or `timeout`
  */
 export async function checkShareTarget(
   host: Host,
@@ -72,7 +74,10 @@ export async function checkShareTarget(
   return { created: true }
 }
 
-/** Suggests a fix for a path that was not found: create the folder or use NFS 3. Read-only. Null if neither helps. */
+/**
+ * If a share's path was not found, this suggests creating the folder or using NFS 3. Returns null if
+ * neither would help. It does not change the share.
+ */
 export async function findShareFix(run: RunScript, options: Options): Promise<ShareFix | null> {
   const isNfs = volumeKind('local', options) === 'nfs'
   const isNfs4 =
@@ -108,7 +113,10 @@ export const describeShareFix = (fix: ShareFix): string =>
 const isMissingScript = (folder: string): string =>
   `cd ${mountPoint} && [ ! -e ${shellQuote(`./${folder}`)} ] && p=.swarmdeck-test-$(hostname) && mkdir "$p" && rmdir "$p"`
 
-/** The new folder gets its parent's mode, so that the same users can write to it. CIFS may ignore or refuse that. */
+/**
+ * The new folder gets the permissions of its parent, so that the same users can write to it. A CIFS share
+ * may ignore or reject the permission change.
+ */
 const createFolderScript = (folder: string): string => {
   const path = shellQuote(`./${folder}`)
   return `cd ${mountPoint} && { [ -d ${path} ] || { mkdir -p ${path} && { chmod "$(stat -c %a .)" ${path} || true; }; }; }`

@@ -16,7 +16,10 @@ export interface ShareWatchDeps {
 }
 
 interface NodeRecord {
-  /** IDs of the tasks with volumes at the last check. A node without shares is rechecked only when this changes. */
+  /**
+   * The IDs of the tasks that had volumes at the last check. If a node has no shares, it is checked again
+   * only when these IDs change.
+   */
   readonly tasks: string
   readonly shares: readonly NodeShare[]
   readonly round: number
@@ -26,7 +29,10 @@ interface NodeRecord {
 const CHECK_INTERVAL_MS = 30_000
 const MAX_NODES_PER_ROUND = 20
 const CONCURRENT_CHECKS = 5
-/** After this many consecutive failures, a node's last result is discarded and the node is checked only every `RETRY_ROUNDS` rounds. */
+/**
+ * After this many consecutive failed checks, a node's last result is discarded. The node is then checked
+ * only once every `RETRY_ROUNDS` rounds.
+ */
 const MAX_FAILURES = 5
 const RETRY_ROUNDS = 20
 

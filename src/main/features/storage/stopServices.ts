@@ -20,7 +20,10 @@ import { addPin, checkPin, pinService, removePin, removePinCommand } from './nod
 
 const POLL_INTERVAL_MS = 500
 const START_TIMEOUT_MS = 180_000
-/** A first health check can take minutes, so a task that has been starting for this long counts as started. */
+/**
+ * A task counts as started after this long in the `starting` state, because its first health check can
+ * take minutes.
+ */
 const STARTING_GRACE_MS = 10_000
 
 export interface StoppedService {
@@ -128,7 +131,10 @@ async function findDataNodes(
   return tasks.some(({ isWanted, state }) => isWanted && state === 'running') ? [] : null
 }
 
-/** Runs even if earlier steps failed. Tries every service before it throws the first error. */
+/**
+ * This step runs even if earlier steps failed. It tries to restart every service, then throws the first
+ * error, if any.
+ */
 export function restartServicesStep(stops: readonly StoppedService[], journal: ReplicaJournal): Step {
   return {
     title: 'Restart stopped services',

@@ -1,4 +1,5 @@
-// NFS volumes on a real kernel: a volume shared among nodes, a migration to a share, and a mount that fails.
+// Tests NFS volumes on a real kernel. It covers sharing a volume among nodes, migrating to a share and a
+// failed mount.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { share as shareSchema } from '../../../shared/model/share.ts'
 import { shareOptions } from '../../../shared/storage/shareOptions.ts'

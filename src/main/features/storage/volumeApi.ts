@@ -54,8 +54,9 @@ export const isSameVolume = (existing: z.infer<typeof volumeRecord>, spec: Volum
   )
 
 /**
- * Returns false if an identical volume already exists. Checks first, because Docker reports success for a taken
- * name even if the options differ. Errors: `object.name` if the existing volume has different options.
+ * Creates the volume, or returns false if an identical volume exists. It checks for an existing volume
+ * first, because Docker reports success even if that volume has different options.
+ * Errors: `object.name` if the existing volume has different options.
  */
 export async function createVolume(engine: Engine, spec: VolumeSpec, signal: AbortSignal): Promise<boolean> {
   const existing = await inspectVolume(engine, spec.name, signal)
@@ -85,9 +86,15 @@ export interface VolumeContainer {
   readonly name: string
   /** True if the container is running, or was just created and is about to start. */
   readonly running: boolean
-  /** The container has exited, but counts as `running` because it holds the volume until Docker has removed it. */
+  /**
+   * True if Docker is removing the exited container. The container still counts as `running`, because it
+   * uses the volume until it is gone.
+   */
   readonly isRemoving?: boolean
-  /** True for Swarm task containers and volume copy containers, which are never restarted after they exit. */
+  /**
+   * True if the container runs a Swarm task or copies a volume. Such containers are never restarted after
+   * they exit.
+   */
   readonly task: boolean
   /** True if Swarmdeck created the container to copy a volume. */
   readonly copy: boolean
@@ -97,10 +104,16 @@ const containerState = z.object({
   State: z.object({ Status: text, ExitCode: z.number().nullish(), Error: text }),
 })
 
-/** A copy container that has not started within this time was abandoned by a crashed process. */
+/**
+ * If a container for copying a volume has not started within this time, assume that the process that
+ * created it crashed.
+ */
 const START_GRACE_MS = 3000
 
-/** For a container in the `created` state: true if it failed to start, or if its creator has crashed. */
+/**
+ * Checks a container in the `created` state. Returns true if it failed to start or the process that
+ * created it has crashed.
+ */
 async function willNeverStart(
   engine: Engine,
   id: string,
@@ -162,7 +175,8 @@ export async function listVolumeContainers(
 
 /**
  * Returns false if the volume was already gone. Errors: `volume.inUse`, which names the containers.
- * @param removeStopped if true, first removes the volume's stopped task containers, which also deletes their logs
+ * @param removeStopped if true, first removes the stopped task containers that use the volume. This
+ * deletes their logs.
  */
 export async function removeVolume(
   engine: Engine,
@@ -204,7 +218,8 @@ function inUseError(name: string, holders: readonly VolumeContainer[]): AppError
     'volume.inUse',
     `${name} cannot be removed: ${reason} (${names}${holders.length > 3 ? ', …' : ''}).`,
     {
-      // Suggest waiting, because the copy container runs to completion even if its migration was interrupted.
+      // Suggest waiting. The container that copies the volume runs to completion even if the migration was
+      // interrupted.
       ...(isCopied ? { hint: 'Try again when the copy has finished.' } : {}),
       ...(isEnded ? { hint: 'Force the removal to also delete the stopped containers and their logs.' } : {}),
       details: { containers: holders.map((each) => each.name) },

@@ -1,4 +1,5 @@
-// Compares the locations of share and bind volumes. Volumes with different options can point to the same files.
+// Compares where volumes store their files, for network shares and bind mounts. Volumes with different
+// options can point to the same files.
 import { shareAddress, volumeKind } from '../../../shared/storage/shareOptions.ts'
 
 export interface DriverConfig {
@@ -6,7 +7,10 @@ export interface DriverConfig {
   readonly options: Readonly<Record<string, string>>
 }
 
-/** Returns a normalized location, equal for volumes that point to the same files. Null unless it is a share or bind volume. */
+/**
+ * Returns the normalized location of a volume's files, so that volumes can be compared. Returns null
+ * unless the volume is a network share or a bind mount.
+ */
 export function getVolumeLocation({ driver, options }: DriverConfig): string | null {
   const kind = volumeKind(driver, options)
   const address = shareAddress(options)
@@ -17,8 +21,8 @@ export function getVolumeLocation({ driver, options }: DriverConfig): string | n
 }
 
 /**
- * Returns where `to` is relative to `from`. Returns `apart` if they use different names for the same server,
- * because only mounting both volumes would reveal that they overlap.
+ * Returns the location of `to` relative to `from`. Volumes that use different names for the same server
+ * are reported as `apart`. Detecting that overlap would require mounting both.
  */
 export function compareLocations(
   from: DriverConfig,

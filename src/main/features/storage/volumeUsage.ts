@@ -1,4 +1,5 @@
-// Finds the nodes that have a volume, the nodes that are unreachable, and the services that mount it.
+// Finds the nodes that have a volume and the services that mount it. Also lists the nodes that could not
+// be reached.
 import { allNodes } from '../../../shared/actions/images.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'

@@ -59,7 +59,8 @@ function planReplacement({ service, raw, tasks, nodes }: ServiceContext, referen
     task: { ...task, nodeId, containerId },
     node: nodes.get(nodeId)?.hostname ?? nodeId,
     container: containerId.slice(0, 12),
-    // A graceful stop may exit with code 0, and the on-failure policy would then not replace the task.
+    // With the `on-failure` restart policy, a graceful stop could exit with code 0. Swarm would then not
+    // replace the task.
     grace:
       service.restart === 'any'
         ? Math.ceil((container?.StopGracePeriod ?? DEFAULT_STOP_GRACE_NS) / 1e9)

@@ -87,7 +87,10 @@ export async function readContainerExit(...args: Parameters<typeof findTaskConta
   }
 }
 
-/** Improves a not-found error if the container no longer exists. Swarm removes the containers of old tasks. */
+/**
+ * If the container no longer exists, this replaces a not-found error with an explanation. Swarm removes
+ * the containers of old tasks.
+ */
 export async function explainMissingContainer(
   error: unknown,
   { name, node, id, engine }: TaskContainer,

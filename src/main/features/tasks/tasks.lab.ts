@@ -1,4 +1,4 @@
-// A task on a real worker: listing its processes, uploading and downloading files, and replacing it.
+// Tests listing processes, transferring files and replacing a task on a real worker.
 import { createHash, randomBytes } from 'node:crypto'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { Task } from '../../../shared/model/task.ts'

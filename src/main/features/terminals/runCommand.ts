@@ -32,7 +32,10 @@ export interface CommandOptions extends Pick<ExecAction, 'command' | 'user' | 'w
 
 export type CommandEnd =
   | { readonly kind: 'exited'; readonly exitCode: number }
-  /** The connection dropped, so the output is incomplete. `exitCode` is null if Docker has no record of the exec. */
+  /**
+   * The connection dropped, so the output is incomplete. `exitCode` is null if Docker no longer knows the
+   * exec instance.
+   */
   | { readonly kind: 'disconnected'; readonly exitCode: number | null }
   | { readonly kind: 'timedOut' | 'canceled'; readonly isStopped: boolean }
 
@@ -42,8 +45,8 @@ interface StartedCommand extends CommandOptions {
 }
 
 /**
- * Wraps a shell command in a parent shell. The parent keeps the environment marker that is used to find and stop
- * the command, even if the command changes its own user or environment.
+ * Wraps a shell command in a parent shell. Swarmdeck finds and stops the command by a marker in its
+ * environment. The parent keeps that marker even if the command changes its user or environment.
  */
 const argumentsOf = (command: ExecAction['command']): readonly string[] =>
   typeof command === 'string' ? ['sh', '-c', 'sh -c "$1"; exit $?', 'sh', command] : command
@@ -83,7 +86,10 @@ export async function runCommand(options: CommandOptions, signal: AbortSignal): 
   }
 }
 
-/** @returns null if `interrupt` aborts before the command ends. Output is still read until `detach` aborts. */
+/**
+ * Returns null if the `interrupt` signal aborts before the command ends. Reading the output continues
+ * until the `detach` signal aborts.
+ */
 async function waitForEnd(
   engine: Engine,
   started: StartedCommand,
@@ -156,7 +162,8 @@ async function inspect({ getHost, execId }: StartedCommand, signal: AbortSignal)
 }
 
 /**
- * Docker has no API to stop an exec, so this runs a kill script in the container, or on the node if that fails.
+ * Docker has no API to stop an exec instance, so this runs a kill script in the container. If that fails,
+ * it runs the script on the node.
  * @returns whether the command is confirmed to have ended
  */
 async function stopCommand(started: StartedCommand): Promise<boolean> {

@@ -5,7 +5,10 @@ import type { TerminalSize } from '../../../shared/model/terminal.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
 const SCROLLBACK_LINES = 5000
-/** If a reader's backlog exceeds this many UTF-16 code units, it gets a new snapshot instead of the output. */
+/**
+ * If a client falls behind by more than this many UTF-16 code units, it gets a new screen snapshot instead
+ * of the missed output.
+ */
 const MAX_PENDING_CHARS = 512 * 1024
 
 /** Several chunks can be in flight. Small chunks keep typing responsive during heavy output. */

@@ -1,4 +1,5 @@
-// A terminal session: its screen and current shell. A restarted shell continues below the previous output.
+// A terminal session has a screen and a shell. If the shell is restarted, its output appears below the
+// previous output.
 import { randomBytes } from 'node:crypto'
 import { StringDecoder } from 'node:string_decoder'
 import { AppError } from '../../../shared/errors.ts'
@@ -164,7 +165,8 @@ export class Session {
     const { backend, stop, pty } = run
     stop.abort(new AppError('cancelled', 'The terminal was closed.'))
     const hasEnded = this.state.state === 'ended' || this.state.state === 'failed'
-    // Closing the stream would leave the shell running in its container, so wait for the handshake to learn its PID.
+    // Closing the stream would leave the shell running in its container. Wait for the shell to report its PID,
+    // so that it can be terminated.
     if (run.shell === null && pty !== null && !hasEnded) {
       const handshakeReceived = new Promise<void>((resolve) => {
         run.onShell = resolve

@@ -70,10 +70,12 @@ export const hangUpScript = (info: ShellInfo): string =>
   `${requireShell(info)}; kill -HUP ${info.pid}; (i=0; while [ $i -lt 3 ]; do sleep 1; ${requireShell(info)}; i=$((i+1)); done; kill -KILL ${info.pid}) </dev/null >/dev/null 2>&1 &`
 
 /**
- * Stops a command and its descendants with SIGTERM, then SIGKILL after about 5 s. Prints `stopped`, `survived`
- * or `none` (no process found). A process is stopped if it has `mark` in its environment, or if its parent or
- * session leader is being stopped.
- * @param onNode set if the script runs on the node: the command's host PID, and the container that it must belong to
+ * Stops a command and its descendants with SIGTERM, then with SIGKILL after about 5 s. It targets each
+ * process that has `mark` in its environment. It also targets any process whose parent or session leader
+ * is a target.
+ * Prints `stopped`, `survived` or `none` (no process found).
+ * @param onNode set this if the script runs on the node. It has the command's host PID and its expected
+ * container.
  */
 export const stopCommandScript = (
   mark: string,

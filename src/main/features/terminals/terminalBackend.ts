@@ -17,7 +17,10 @@ import {
 } from './shellScripts.ts'
 
 export interface Pty {
-  /** Emits `silent` with true when the node stops responding, and with false when it recovers. */
+  /**
+   * The stream emits a `silent` event with `true` when the node stops responding. It emits the event with
+   * `false` when the node recovers.
+   */
   readonly stream: Duplex
   resize(size: TerminalSize, shell: ShellInfo): Promise<void>
   /** The exit code, or null if it is unknown or a signal stopped the shell. Rejects with `link.lost` on a disconnect. */

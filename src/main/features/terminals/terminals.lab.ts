@@ -1,4 +1,5 @@
-// Terminals on a real swarm: in a task on each of three nodes, one of them behind a jump host, and on a node.
+// Tests terminals on a real swarm. It opens a node terminal, and a task terminal on each of three nodes.
+// One node is behind a jump host.
 import { rmSync } from 'node:fs'
 import { setTimeout as pause } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -81,7 +82,10 @@ describe.skipIf(!hasLab)('terminals on the lab', () => {
     )
   const stateOf = (id: string) => list.find((each) => each.id === id)?.state
 
-  /** Types a command, even if the shell has not started yet, and waits for its result rather than the echoed input. */
+  /**
+   * Types a command, even if the shell has not started yet. Waits for the command's output, not just its
+   * echo.
+   */
   async function expectResponsive(id: string): Promise<void> {
     commandCount += 1
     await app.handlers.terminals.write({ id, text: `echo answer-$((${commandCount}*7))\r` }, context)

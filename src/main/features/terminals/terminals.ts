@@ -154,7 +154,10 @@ export class Terminals {
     await closed
   }
 
-  /** Call before a manual disconnect, to terminate the shells while they are reachable. Their output is kept. */
+  /**
+   * Terminates the connection's shells and keeps their output. Call this before a manual disconnect, while
+   * the shells are still reachable.
+   */
   async hangUpAll(connectionId: string): Promise<void> {
     const matching = [...this.#open.all.values()].filter((each) => each.connectionId === connectionId)
     await Promise.all(matching.map(({ session }) => session.hangUp()))

@@ -1,4 +1,5 @@
-// Commands in containers through REST on the demo swarm: their results, and who may run and see them.
+// Tests running commands in containers through the REST API, on the demo swarm. It covers the results and
+// the permissions to run and view commands.
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { contract, type Client } from '../../../shared/contract/index.ts'

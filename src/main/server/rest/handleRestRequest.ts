@@ -38,7 +38,8 @@ export async function handleRestRequest(
   } catch (error) {
     if (disconnected.signal.aborted) return
     const appError = asAppError(error, `${request.method} ${url.pathname}`)
-    // The client already logs unexpected errors from contract methods. This logs errors from route code.
+    // The RPC client already logs unexpected errors from API methods. Log only errors from the route's own
+    // code.
     if (appError !== error) log('error', appError.message, { error })
     if (error instanceof MethodNotAllowed) response.setHeader('allow', error.allowed.join(', '))
     // The unread part of the body must not be parsed as the next request.
@@ -121,7 +122,7 @@ function paginate(response: RestResponse, query: URLSearchParams): RestResponse 
   return { ...response, data, extra: { ...response.extra, next: cursorOf(data.at(-1), from + pageSize - 1) } }
 }
 
-/** An item's cursor is its ID, falling back to its name and then to its position. */
+/** The cursor is the item's ID. An item without an ID uses its name, or its index if it has no name. */
 function cursorOf(item: unknown, index: number): string {
   const { id, name } = recordOf(item)
   return textOf(id) || textOf(name) || String(index + 1)

@@ -45,7 +45,10 @@ export const waitQuery = z.object({
 })
 export const operationQuery = connectionQuery.extend(waitQuery.shape)
 
-/** Reads `?wait`. If it is 0, the response is sent as soon as Docker has accepted the change. */
+/**
+ * Reads the `wait` query parameter. If it is 0, the response is sent as soon as Docker has accepted the
+ * change.
+ */
 export function waitFromQuery(request: RestRequest, defaultSeconds = 0): Wait {
   const seconds = parseQuery(waitQuery, request).wait ?? defaultSeconds
   return { seconds, isDeadline: seconds > 0 }

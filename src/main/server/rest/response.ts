@@ -1,4 +1,5 @@
-// The envelope of REST responses and the HTTP status of each error code. Users' scripts depend on both.
+// Defines the JSON envelope of REST responses and the HTTP status for each error code. Users' scripts
+// depend on both.
 import type { ServerResponse } from 'node:http'
 import { setImmediate } from 'node:timers/promises'
 import type { AppError, ErrorCode } from '../../../shared/errors.ts'
@@ -114,7 +115,7 @@ export async function sendData(
   else await sendChunks(response, status, JSON_TYPE, toJsonChunks(data, extra))
 }
 
-/** Long lists are streamed so that their JSON is never all in memory: 10,000 services take 10 MB. */
+/** Long lists are streamed in chunks to limit memory use. The JSON for 10,000 services takes 10 MB. */
 const ITEMS_PER_CHUNK = 100
 
 async function* toJsonChunks(items: readonly unknown[], extra: object): AsyncGenerator<string> {

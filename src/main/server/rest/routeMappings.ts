@@ -19,11 +19,17 @@ interface CallOptions<M> extends Pick<Handler, 'status'> {
   readonly fixed?: Json
   /** Responds with this field of the result. */
   readonly pick?: ResultField<M>
-  /** Cancels a command if the caller disconnects. Queries are canceled on disconnect even without this option. */
+  /**
+   * If set, a method that makes changes is canceled when the caller disconnects. Read-only methods are
+   * always canceled on disconnect.
+   */
   readonly cancelable?: true
 }
 
-/** Calls a contract method, with the `connectionId` if it takes one. For a stream, responds with the first value. */
+/**
+ * Maps a route to an RPC method. Passes `connectionId` if the method accepts it. If the method returns a
+ * stream, the response is its first value.
+ */
 export function call<D extends keyof AppContract, N extends keyof AppContract[D] & string>(
   domain: D,
   name: N,

@@ -1,5 +1,6 @@
-// All REST routes. `call` maps a route to a contract method and `act` to an action. A route has code in `handlers/` only
-// if its request or response has a different shape. The first matching route wins.
+// Lists all REST routes. The first matching route wins.
+// `call` maps a route to an RPC method, and `act` maps a route to an action. A route needs code in
+// `handlers/` only if its request or response must be converted.
 import { z } from 'zod'
 import { siteSettings } from '../../../shared/model/site.ts'
 import { heartbeatInput } from '../../../shared/model/alwaysOn.ts'

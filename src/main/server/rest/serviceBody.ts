@@ -14,8 +14,12 @@ const shorthandSchema = z.looseObject({
 export const serviceBody = z.object({ ...serviceDraft.shape, ...shorthandSchema.shape })
 
 /**
- * Accepts a full draft and these shorthands: a top-level `replicas` (default 1), `mode` as a string, `env` as
- * `{"NAME":"value"}` or `["NAME=value"]`, and ports without `published`. Throws `input.invalid` for an invalid field.
+ * Accepts a full service draft, with these optional shorthands:
+ * - `replicas` at the top level (default 1)
+ * - `mode` as a string
+ * - `env` as `{"NAME":"value"}` or `["NAME=value"]`
+ * - ports without `published`
+ * Throws `input.invalid` for an invalid field.
  */
 export function parseServiceBody(body: Readonly<Record<string, unknown>>): ServiceDraft {
   const { replicas, mode, env, ports, ...rest } = parseInput(shorthandSchema, body)

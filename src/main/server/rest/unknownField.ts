@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { findClosest } from '../../core/compose/validate/suggest.ts'
 
-/** Maps Docker's field names (lowercase letters only) to Swarmdeck's. */
+/** Maps Docker field names to Swarmdeck field names. The keys are normalized to lowercase letters. */
 const dockerAliases: Readonly<Record<string, string>> = {
   driveropts: 'options',
   opts: 'options',

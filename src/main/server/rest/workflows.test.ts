@@ -1,4 +1,5 @@
-// Typical scripts, run over HTTP against the whole app and the demo engine. The engine's own API verifies each change.
+// Runs typical REST workflows against the whole app and the demo engine. Each change is verified through
+// the demo engine's Docker API.
 import { get, type IncomingMessage } from 'node:http'
 import { json } from 'node:stream/consumers'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'

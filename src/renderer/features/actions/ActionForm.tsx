@@ -24,7 +24,10 @@ import { withTypedName } from './withTypedName.ts'
 export interface ActionFormProps {
   readonly connectionId: string
   readonly actions: readonly [ActionInput, ...ActionInput[]]
-  /** The actions without tokens and keys. Used as the cache key, which must not contain secrets. */
+  /**
+   * A copy of the actions without tokens and keys. It is used as the preview's cache key, which must not
+   * contain secrets.
+   */
   readonly keptAs?: readonly [ActionInput, ...ActionInput[]]
   readonly onTitle?: (title: string) => void
   readonly onClose: () => void
@@ -42,7 +45,10 @@ export interface ActionFormProps {
   readonly held?: boolean
   /** True while the input is being debounced. The last preview stays visible, and submission is delayed. */
   readonly settling?: boolean
-  /** Called when the user clicks "Check again". Should drop outdated preconditions, such as `from`. */
+  /**
+   * Called when the user clicks "Check again". The callback should remove outdated preconditions from the
+   * action, such as its expected `from` value.
+   */
   readonly onRecheck?: () => void
   /** The form's fields, or a render function that receives the current preview and error. */
   readonly children?: ReactNode | ((state: ActionFormState) => ReactNode)
@@ -52,7 +58,10 @@ export interface ActionFormProps {
   readonly hasField?: boolean
   /** The actions to save in an automation rule, if they differ from `actions`. */
   readonly ruleActions?: readonly [ActionInput, ...ActionInput[]]
-  /** Called with true if submitting will create a rule instead of running now. Must be a stable callback. */
+  /**
+   * Called with true if submitting will create an automation rule instead of running the action now. The
+   * callback must be stable.
+   */
   readonly onLater?: (isLater: boolean) => void
 }
 
@@ -158,7 +167,8 @@ export function ActionForm(props: ActionFormProps) {
       busy={run.busy || ruleSaver.busy}
       blocked={isEditing ? null : blocked}
       waiting={
-        // A rule stays editable while its cluster is unreachable, so editing does not wait for the preview.
+        // Do not wait for the preview when editing an automation rule. Rules must stay editable while the cluster
+        // is unreachable.
         isEditing
           ? held || settling || !prepared
           : held ||
@@ -229,7 +239,10 @@ const withStackFile = (
 export interface RunActions {
   readonly busy: boolean
   readonly error: AppErrorData | null
-  /** For example, `The action on media_ftp was rejected; 2 of 3 actions are in progress.` Undefined for a single action. */
+  /**
+   * The error heading if there are several actions, such as `The action on media_ftp was rejected; 2 of 3
+   * actions are in progress.` Undefined for a single action.
+   */
   readonly errorTitle: string | undefined
   readonly run: (actions: readonly ActionInput[]) => void
   readonly reset: () => void

@@ -24,7 +24,8 @@ export function useDataConsent(
   previewRisks: readonly DataRisk[] | undefined,
   refusal: AppErrorData | null,
 ): DataConsent {
-  // Risks listed in the error are never refetched, so remember which of them the user fixed by pinning a service to a node.
+  // The risks in an error are never refreshed. Track the ones that the user has since fixed by pinning a
+  // service to a node.
   const [resolved, setResolved] = useState<readonly { refusal: AppErrorData | null; text: string }[]>([])
   const errorRisks = (dataRiskDetails.safeParse(refusal?.details).data?.dataRisks ?? []).filter(
     ({ text }) => !resolved.some((each) => each.refusal === refusal && each.text === text),

@@ -12,8 +12,9 @@ export interface DraftActionFormProps extends Omit<
   'actions' | 'keptAs' | 'ruleActions' | 'settling'
 > {
   /**
-   * The action to preview and run, compared by value. Pass undefined while the fields are invalid. If the action
-   * can be saved as a rule, pass it anyway and set `isReady` to false: the form needs its kind to offer triggers.
+   * The action to preview and run, compared by value. Pass undefined while the fields are invalid.
+   * If the action can be saved as an automation rule, always pass it and set `isReady` to false instead. The
+   * form needs the action's kind to offer triggers.
    */
   readonly action: ActionInput | undefined
   /** If false, there is no preview and the button is disabled. */

@@ -1,4 +1,5 @@
-// Changes the image of one service, or updates the images of several, with a preview of the update.
+// A dialog that changes the image of one service or updates the images of several services. It previews
+// the update.
 import { Checkbox, Select, TextInput } from '@mantine/core'
 import { useDebouncedValue } from '@mantine/hooks'
 import { useMemo, useState } from 'react'
@@ -28,7 +29,7 @@ const versions = [
 ] as const
 
 /**
- * If no new image was chosen, makes the action use whichever tag the service has when the action runs.
+ * If the user chose no new image, the action uses the tag that the service has at run time.
  * With a fixed tag, an automation rule could revert a later release.
  */
 function withDefaults(action: ChangeImage): ChangeImage {
@@ -38,7 +39,10 @@ function withDefaults(action: ChangeImage): ChangeImage {
 
 export interface ImageDialogProps {
   readonly connectionId: string
-  /** With several actions, the dialog can only refresh or upgrade each service's tag, not change its image name. */
+  /**
+   * If there are several actions, the dialog can only refresh or upgrade each service's tag. It cannot
+   * change image names.
+   */
   readonly actions: Actions
   readonly onTitle: (title: string) => void
   readonly onClose: () => void

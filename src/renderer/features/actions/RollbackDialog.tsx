@@ -1,4 +1,5 @@
-// Rolls back to the previous spec, which Docker keeps, or to an older image from the activity history.
+// A dialog that rolls a service back. The target is either Docker's previous spec or an older image from
+// the activity history.
 import { Radio, Stack } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'

@@ -8,7 +8,8 @@ export interface EarlierImage {
 }
 
 /**
- * Newest first, without duplicates. Omits the current image, and the one that a normal rollback restores.
+ * Returns the service's earlier images, newest first and without duplicates. Omits the current image and
+ * the image that a normal rollback restores.
  * @param events the service's events, oldest first
  */
 export function findEarlierImages(events: readonly SwarmEvent[], current: string): readonly EarlierImage[] {

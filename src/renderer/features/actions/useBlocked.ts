@@ -1,4 +1,5 @@
-// Hooks that return why the user cannot make changes, such as a missing role. Disabled controls show the reason.
+// These hooks return the reason why the user cannot make a change, such as a missing role. Disabled
+// controls show the reason.
 import { useQuery } from '@tanstack/react-query'
 import { highestRole, mayAct, formatRequiredRole, type Role } from '../../../shared/access/access.ts'
 import { assertNever } from '../../../shared/errors.ts'
@@ -75,7 +76,7 @@ export function useDialogBlock(connectionId: string, actions: readonly ActionInp
   )
 }
 
-/** Checks only the role. For actions that do not change the cluster, such as muting its alerts. */
+/** Checks only the user's role. Use this for actions that do not change the cluster, such as muting alerts. */
 export const useRoleBlock = (): string | null =>
   useClusterSelect(({ connection: { role } }) => (role === 'viewer' ? formatRequiredRole('operator') : null))
 

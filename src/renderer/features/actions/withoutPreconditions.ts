@@ -1,4 +1,5 @@
-// Removes the `from` precondition, once the user has seen a conflict and chosen to continue.
+// Removes an action's expected current value (`from`). Used after the user has seen a conflict and chosen
+// to continue.
 import type { ActionInput } from '../../../shared/actions/index.ts'
 
 export function withoutPreconditions<A extends ActionInput>(

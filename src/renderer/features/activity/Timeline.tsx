@@ -9,7 +9,10 @@ import { groupByDay, type TimelineEntry } from './timeline.ts'
 import { timelineRows, type TimelineRow } from './timelineRows.ts'
 import classes from './Timeline.module.css'
 
-/** Entries this close to the time in the URL are highlighted, because one change emits events over several seconds. */
+/**
+ * An entry is highlighted if it is within this interval of the time in the URL. One change emits events
+ * over several seconds.
+ */
 const MATCH_WINDOW_MS = 20_000
 
 export interface TimelineProps {

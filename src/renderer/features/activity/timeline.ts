@@ -46,7 +46,10 @@ export function buildTimeline(
     .sort((a, b) => (a.at < b.at ? 1 : a.at > b.at ? -1 : 0))
 }
 
-/** Keeps entries about the service or its stack, and entries that mark a gap in the recording. */
+/**
+ * Keeps the entries about the service or its stack. Also keeps the entries that mark periods in which no
+ * events were recorded.
+ */
 export const filterByService = (
   all: readonly TimelineEntry[],
   name: string,

@@ -28,7 +28,8 @@ export function useEvents(connectionId: string, limit: number, name?: string): E
         error: null,
       })),
     )
-    // Request past events separately. If the stream sends nothing, it could be either empty or still loading.
+    // Request past events separately from the live stream. A silent stream does not show whether there are no
+    // events or they are still loading.
     const stop = new AbortController()
     client.cluster.events(asked, { signal: stop.signal }).then(
       (past) =>

@@ -1,4 +1,5 @@
-// The bell in the header, with the count and a short list of firing alerts that are not muted.
+// The bell icon in the header. It shows the number of firing alerts and a short list of them. Muted alerts
+// are excluded.
 import { ActionIcon, Popover } from '@mantine/core'
 import { IconBell } from '@tabler/icons-react'
 import { useState } from 'react'

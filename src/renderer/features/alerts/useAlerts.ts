@@ -1,4 +1,5 @@
-// Hooks for the current cluster's alerts and for the alert rules, which apply to all clusters.
+// Hooks for alerts and alert rules. Alerts belong to the current cluster, but alert rules apply to all
+// clusters.
 import { useQuery, useQueryClient, useMutation } from '@tanstack/react-query'
 import { useCallback } from 'react'
 import type { Alert } from '../../../shared/model/alert.ts'

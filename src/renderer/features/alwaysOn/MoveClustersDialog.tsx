@@ -1,4 +1,5 @@
-// Previews the move of each cluster and its rules to the always-on host, then moves them one at a time.
+// A dialog that moves clusters and their rules to the always-on host. It previews each move, then moves
+// one cluster at a time.
 import { Button, Checkbox } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useRef, useState } from 'react'
@@ -164,7 +165,10 @@ interface NotificationsProps {
   readonly onHeartbeat: (moves: boolean) => void
 }
 
-/** Channels, alert rules and the heartbeat are shared by all clusters, so they are shown once. */
+/**
+ * Notification channels, alert rules and the heartbeat apply to all clusters, so the dialog lists them
+ * only once.
+ */
 function Notifications({ plans, host, heartbeat, onHeartbeat }: NotificationsProps) {
   const [first] = plans
   if (first === undefined) return null

@@ -1,4 +1,5 @@
-// Tests the warnings about missing notifications and an unreachable host, in the move dialog and on the Automation page.
+// Tests the warnings about missing notifications and an unreachable always-on host. They appear in the
+// dialog for moving clusters and on the Automation page.
 import { screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'

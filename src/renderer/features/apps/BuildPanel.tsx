@@ -178,7 +178,8 @@ function PortMismatchNotice({ app, build }: { readonly app: App; readonly build:
   const deploy = useDeployCommit(port === null ? app : { ...app, port })
   const blocked = useBlocked()
   if (port === null || port === app.port) return null
-  // After a rollback, the previous version still uses the old port, so changing the port needs a redeploy.
+  // If the deploy was rolled back, the running version still uses the old port. Changing the port then
+  // requires a new deploy.
   const isLive = currentVersion(app)?.commit === build.commit
   return (
     <div className={classes.notice}>

@@ -134,7 +134,10 @@ function DeployCommitDialog({
   )
 }
 
-/** Finds the version built from the commit, unless that version is already running as the live or canary version. */
+/**
+ * Finds the version that was built from the commit. Ignores the live version and the canary version, which
+ * are already running.
+ */
 function findSwitchableVersion(app: App, commit: string) {
   const version = findBuiltVersion(app, commit)
   return version === currentVersion(app) || version?.image === app.next?.version.image ? undefined : version

@@ -1,4 +1,5 @@
-// Lists an app's versions. Restoring a version takes seconds if its image still exists, and needs a rebuild if not.
+// Lists an app's versions. Restoring a version takes seconds if its image still exists. Otherwise, the
+// image must be rebuilt.
 import { ActionIcon, Button, Menu } from '@mantine/core'
 import { IconDots } from '@tabler/icons-react'
 import type { App, AppVersion } from '../../../shared/model/app.ts'
@@ -19,7 +20,7 @@ import classes from './Apps.module.css'
 import { currentVersion } from './appDisplay.ts'
 import { useAppBuilds, useDeployCommit } from './useApps.ts'
 
-/** The maximum number of versions to list whose image has been pruned. Others appear only in the build history. */
+/** Limits how many versions with a pruned image are listed. The rest appear only in the build history. */
 const MAX_PRUNED_ROWS = 3
 
 interface VersionsPanelProps {

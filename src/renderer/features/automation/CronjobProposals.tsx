@@ -18,7 +18,10 @@ import { localTimeZone } from './useTrigger.ts'
 import { describeTrigger } from './ruleLabels.ts'
 import classes from './Automation.module.css'
 
-/** A cache key that changes when the proposals need refetching. Empty if no service has swarm-cronjob labels. */
+/**
+ * Returns a cache key that changes when the suggested rules must be fetched again. It is empty if no
+ * service has swarm-cronjob labels.
+ */
 function labelSignature({ services }: ClusterSnapshot): string {
   const labeled = services.filter(({ labels }) => 'swarm.cronjob.enable' in labels)
   if (labeled.length === 0) return ''

@@ -1,5 +1,5 @@
-// The New rule dialog, in which the user picks an action. Picking a service or backup action opens that action's
-// dialog. Picking any other action opens the rule editor.
+// The New rule dialog, in which the user picks an action. Service actions and backup actions then open
+// their own dialogs. All other actions open the rule editor.
 import { useState } from 'react'
 import type { ClusterSnapshot } from '../../api/cluster.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'

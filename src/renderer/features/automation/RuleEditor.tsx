@@ -1,4 +1,5 @@
-// The rule editor. Changes stay in a local draft, even while an action's dialog is open, until the user saves.
+// The editor for automation rules. Changes stay in a local draft until the user saves. The draft is kept
+// while an action's dialog is open.
 import { ActionIcon, Button, Input, SegmentedControl, Select, TextInput } from '@mantine/core'
 import { useWindowEvent } from '@mantine/hooks'
 import { IconArrowUp, IconPlus, IconTrash } from '@tabler/icons-react'
@@ -141,7 +142,7 @@ export function RuleEditor({ rule, cluster, control }: RuleEditorProps) {
     formRef.current?.querySelector<HTMLElement>(pendingFocusSelector.current)?.focus()
     pendingFocusSelector.current = null
   })
-  // Schedule parsing is debounced, so an early submit is delayed until the schedule has been parsed.
+  // Parsing the schedule is debounced. If the user submits before it has finished, the submission waits.
   const isParsing = trigger === 'schedule' && triggerState.when === null && triggerState.error === null
   const submitsWhenParsed = useRef(false)
   useEffect(() => {

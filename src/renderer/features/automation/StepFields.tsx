@@ -1,4 +1,5 @@
-// The fields of one step of a rule. If the step's action has its own dialog, its settings appear here only as a summary.
+// The form fields for one step of an automation rule. If the step's action has its own dialog, only a
+// summary of its settings is shown here.
 import { Button, Checkbox, Input, MultiSelect, Select, TextInput } from '@mantine/core'
 import { allNodes } from '../../../shared/actions/images.ts'
 import { getActionLabels, type Action } from '../../../shared/actions/index.ts'

@@ -1,4 +1,5 @@
-// Form fields for a rule's trigger: a schedule with its next run times, an alert, or load.
+// Form fields for an automation rule's trigger, which can be a schedule, an alert or the load on a
+// service. A schedule also shows its next run times.
 import { Checkbox, NumberInput, SegmentedControl, Select, TextInput } from '@mantine/core'
 import { useMemo } from 'react'
 import { loadTrigger } from '../../../shared/model/automation.ts'
@@ -31,7 +32,10 @@ interface TriggerFieldsProps {
   readonly isSubmitted?: boolean
 }
 
-/** Chooses between running now and creating a rule. Shown in the dialog of every action that can be automated. */
+/**
+ * Lets the user choose between running the action now and creating an automation rule. It appears in the
+ * dialog of every action that can be automated.
+ */
 export function TriggerPicker({ trigger, scaleTarget = null }: TriggerFieldsProps) {
   const kinds = useTriggerKinds()
   return (

@@ -1,4 +1,5 @@
-// The rule editor shows consecutive actions that differ only in their service or node as one step.
+// Groups a rule's actions into steps for the rule editor. Consecutive actions form one step if they differ
+// only in their service or node.
 import { allNodes } from '../../../shared/actions/images.ts'
 import type { Action } from '../../../shared/actions/index.ts'
 import type { Service } from '../../../shared/model/service.ts'
@@ -26,7 +27,10 @@ export const targetOfAction = (action: Action): string | null =>
       ? action.node
       : null
 
-/** Whether a step can have several targets. Setting an exact image is limited to one service. */
+/**
+ * Returns true if a step can target several services or nodes. A step that sets a specific image can
+ * target only one service.
+ */
 export const allowsManyTargets = (action: Action): boolean =>
   targetOfAction(action) !== null && (action.kind !== 'service.image' || action.newest !== undefined)
 
@@ -85,7 +89,10 @@ export const withSettings = (step: RuleStep, change: Readonly<Record<string, unk
   actions: step.actions.map((action) => ({ ...action, ...change })),
 })
 
-/** Applies the actions edited in a dialog. If the dialog returns only one, its settings apply to all targets. */
+/**
+ * Updates a step with the actions that were edited in a dialog. If the dialog returns a single action, its
+ * settings apply to all of the step's targets.
+ */
 export function applyEditedActions(step: RuleStep, edited: readonly Action[]): RuleStep[] {
   const [first] = edited
   const actions =

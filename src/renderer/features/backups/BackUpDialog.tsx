@@ -126,7 +126,8 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
     if (selection.kind === 'sources') return selection.sources
     return (reading?.data ?? []).filter((each) => isSelected(selection, each)).map(({ source }) => source)
   }, [initial, sources, selection, reading])
-  // Pass services that have no data to back up separately, so that the preview and the result still list them.
+  // Some services have no data to back up. Pass them separately, so that the preview and the result still
+  // list them.
   const reportedServices = useMemo(() => {
     if (selection.kind !== 'services') return []
     const servicesWithData = new Set(
@@ -161,7 +162,8 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
   const backup = useMemo(
     (): BackupAction => ({
       kind: 'backup.create',
-      // Pass the stack name instead of its sources, so that a rule also covers volumes added later.
+      // Pass the stack name instead of its current volumes and databases, so that a rule also backs up volumes
+      // that are added later.
       ...(selection.kind === 'stack'
         ? { sources: [], stack: selection.name }
         : { sources: [...selectedSources] }),
@@ -230,7 +232,8 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
   const hasSource = (kind: DataSource['kind']): boolean =>
     selectedSources.length === 0 || selectedSources.some((source) => source.kind === kind)
   const names = [...new Set([...destinations.map(({ name }) => name), destination])]
-  // Include the rule's sources even if they no longer exist, so that the user can deselect them.
+  // List everything that the rule backs up, even volumes and databases that no longer exist, so that the
+  // user can deselect them.
   const choices = new Map(
     [
       ...(initial?.sources ?? []),

@@ -1,4 +1,5 @@
-// Lists the cluster's volumes and databases with the status, age, destination and test result of their backups.
+// Lists the cluster's volumes and databases. Each row shows the backup status, age, destination and test
+// result.
 import { Button, Menu } from '@mantine/core'
 import { IconArchive, IconMapPin } from '@tabler/icons-react'
 import { useCallback, useMemo } from 'react'

@@ -1,4 +1,5 @@
-// Lists the newest cluster definition of each cluster and stack, and whether it is enough for a rebuild.
+// Lists the newest definition (a backup of the configuration) for each cluster and stack. Each row shows
+// whether the backup is sufficient for a rebuild.
 import { useCallback } from 'react'
 import type { Client } from '../../../shared/contract/index.ts'
 import type { DefinitionSummary } from '../../../shared/model/definitionManifest.ts'
@@ -15,7 +16,7 @@ import classes from './Backups.module.css'
 
 interface Row extends DefinitionSummary {
   readonly name: string
-  /** This definition and the older definitions of the same cluster or stack at this destination. */
+  /** The paths of this definition and its older versions at the same backup destination. */
   readonly paths: readonly string[]
 }
 

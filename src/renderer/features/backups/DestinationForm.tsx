@@ -28,7 +28,10 @@ import classes from './Backups.module.css'
 export interface DestinationFormProps {
   /** Null when adding a destination. */
   readonly destination: DestinationState | null
-  /** The destination must already hold encrypted backups. They verify the passphrase, so it is entered only once. */
+  /**
+   * True if the destination must already hold encrypted backups. The passphrase is checked against those
+   * backups, so the user does not have to enter it twice.
+   */
   readonly isForRestore?: boolean
   readonly onSaved: (name: string) => void
   readonly onCancel: () => void

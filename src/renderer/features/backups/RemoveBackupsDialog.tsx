@@ -1,4 +1,5 @@
-// Lists every backup of one volume or database with its origin and condition, and removes the selected ones.
+// A dialog for removing backups of one volume or database. It shows how each backup was created and what
+// condition it is in.
 import { Button, Checkbox } from '@mantine/core'
 import { useState } from 'react'
 import type { DataWithBackups, BackupSummary } from '../../../shared/model/backupOverview.ts'

@@ -70,7 +70,7 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
     data.services.includes(service.name),
   )
   const services = dependentServices.map((service) => service.name).join(', ')
-  // Computed once, so that a change in the cluster does not change the form while the user reads it.
+  // Compute the defaults only once, so that cluster updates do not change the form while the user reads it.
   const [defaults] = useState(() => restoreDefaults(data, dependentServices, nodes))
   const defaultBackup = defaults.backup
   const readyHostnames = nodes.filter((each) => each.state === 'ready').map(({ hostname }) => hostname)

@@ -13,7 +13,10 @@ export function useBackups(connectionId: string): NodeScan<BackupOverview> {
   return useNodeScan({ connectionId, read, changedBy: 'backup.', intervalMs: 60_000 })
 }
 
-/** Returns the reason that destinations are read-only in the demo, or null for a real cluster. */
+/**
+ * In the demo, returns a message that explains why backup destinations are read-only. Returns null for a
+ * real cluster.
+ */
 export const useDemoDisabledReason = (connectionId: string): string | null =>
   useConnections().list?.some(({ connection }) => connection.id === connectionId && connection.demo)
     ? 'The demo keeps its backups in a temporary folder'

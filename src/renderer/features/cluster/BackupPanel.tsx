@@ -128,7 +128,7 @@ function BackUpDialog({ connectionId, nodes, nodeId, control }: BackUpDialogProp
     choices.length,
     choices.filter((each) => each.reachable).length,
   )
-  // Preview as if consent were given, so that the user can read the consequences before agreeing.
+  // Request the preview as if the user had already agreed, so that they can read the consequences first.
   const previewActions = useMemo<readonly [ActionInput]>(
     () => [{ kind: 'swarm.backup', node, consent: !keepsQuorum }],
     [node, keepsQuorum],

@@ -99,7 +99,8 @@ export function ClusterPage() {
   )
 }
 
-// Warns if Docker still sends new managers to the address that a manager had before a restore, and offers a fix.
+// After a restore, Docker may still direct joining managers to a manager's old address. This notice warns
+// about that and offers a fix.
 
 function OldAddressNotice({
   old: { nodeId, name, told: recordedAddress, now: currentAddress },

@@ -147,7 +147,10 @@ function JoinCommand({ connectionId, role, description, masked, joinAddress }: J
     return () => clearTimeout(timer)
   }, [copied])
 
-  /** Fetches the unmasked command. Skips the callback if the component has unmounted. */
+  /**
+   * Fetches the join command with the full token and passes it to `handle`, unless the component has
+   * unmounted.
+   */
   const withCommand = async (handle: (line: string) => Promise<void> | void) => {
     const signal = unmount.current?.signal
     try {

@@ -19,7 +19,10 @@ export interface UnlockKeyProps {
   readonly onClose: () => void
   /** If true, the user must confirm that the key is stored before closing. */
   readonly isNew?: boolean
-  /** The setup wizard run that created the swarm. If no manager returns the key, the key saved by the wizard is shown. */
+  /**
+   * The ID of the setup that created the swarm. If no manager returns the unlock key, the key that the setup
+   * saved is shown.
+   */
   readonly setupId?: string
 }
 

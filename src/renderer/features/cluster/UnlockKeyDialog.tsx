@@ -1,4 +1,5 @@
-// Confirms turning on autolock or rotating the key, waits for the operation, then shows the new key.
+// Asks the user to confirm turning on autolock or rotating the unlock key. Shows the new key when the
+// operation finishes.
 import { Button } from '@mantine/core'
 import { useEffect, useMemo, useState } from 'react'
 import { AppError } from '../../../shared/errors.ts'

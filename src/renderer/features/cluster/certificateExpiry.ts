@@ -22,8 +22,8 @@ const OVERDUE_SECONDS = 14 * DAY_SECONDS
 const OVERDUE_FRACTION = 0.2
 
 /**
- * Sorted by hostname. A renewal is late if less than 14 days and less than 20% of the lifetime remain. The second
- * condition avoids false warnings for short-lived certificates.
+ * Returns the certificates, sorted by hostname. A renewal is overdue if the remaining time is under both
+ * 14 days and 20% of the lifetime. The percentage avoids false warnings for short-lived certificates.
  */
 export function certificateRows(
   certificates: readonly NodeCertificate[],

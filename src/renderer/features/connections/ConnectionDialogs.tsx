@@ -37,7 +37,8 @@ export function ConnectionDialogs({ children }: { readonly children: ReactNode }
   const [secretQueue, setSecretQueue] = useState<readonly string[]>([])
   const blocked = useGlobalRoleBlock()
   const actions = useMemo<ConnectionDialogActions>(() => {
-    // "Add Cluster" in the native menu can fire while a dialog is open. Ignore it then, to keep the user's input.
+    // The user can choose "Add Cluster" in the native menu while a dialog is open. Ignore the command, so that
+    // the dialog's input is not lost.
     const openIfAllowed = (next: OpenDialog) =>
       blocked === null
         ? setOpen((current) => (next.kind === 'add' ? (current ?? next) : next))
@@ -206,7 +207,8 @@ function KeyDialog({ connection, error, onClose }: ErrorDialogProps) {
   )
 }
 
-// Prompts for a missing password or passphrase, and shows which host it is for and whether it is saved.
+// Prompts for a missing password or passphrase. The dialog names the host and says whether the value will
+// be saved.
 
 function SecretDialog({ connection, error, onClose }: ErrorDialogProps) {
   const client = useClient()

@@ -54,7 +54,10 @@ export function HopFields({
     const [, user, rest] = /^([^\s@:/\\]+)@(\S+)$/.exec(host) ?? []
     set(user === undefined || rest === undefined ? { host } : { user, host: rest })
   }
-  /** Splits the address on blur, unless that changes the username or jump hosts, which could shift the layout mid-click. */
+  /**
+   * Splits the address into separate fields on blur. This is skipped if it would change the username or jump
+   * hosts, because the layout could shift during the user's click.
+   */
   const onHostBlur = () => {
     const parsed = expandHop(hop)
     if (parsed.hop !== hop && parsed.hop.user === hop.user && parsed.jump.length === 0) onChange(parsed.hop)

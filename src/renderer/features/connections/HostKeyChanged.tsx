@@ -1,4 +1,5 @@
-// Warns about a changed host key. There is deliberately no override; the user must edit known_hosts manually.
+// Warns about a changed host key. The dialog deliberately has no override, so the user must edit
+// known_hosts manually.
 import { Button } from '@mantine/core'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { Connection } from '../../../shared/model/connection.ts'

@@ -11,7 +11,10 @@ import classes from './HostKeyComparison.module.css'
 
 export interface KeyToCompare {
   readonly key: HostKeyDetails
-  /** Shown next to the address: the host's name or, for a jump host, how many hosts it leads to. May be empty. */
+  /**
+   * The text next to the address, usually the host's name. For a jump host, it is the number of hosts behind
+   * it. May be empty.
+   */
   readonly label: string
 }
 

@@ -99,7 +99,10 @@ const addressOf = (
   port: port === null ? previous.port : String(port),
 })
 
-/** Switches a hop to key authentication. Hop 0 is the target; jump hosts start at 1. Null if there is no such hop. */
+/**
+ * Switches one SSH hop to key authentication. Hop 0 is the target host, and jump hosts start at 1. Returns
+ * null if the hop does not exist.
+ */
 export function withKey(
   form: ConnectionForm,
   hop: number,
@@ -163,8 +166,8 @@ export function formOf(saved: Pick<Connection, 'name' | 'readOnly' | 'endpoint'>
 }
 
 /**
- * Returns the connection draft or the field errors. When editing, pinned host keys are copied from `existing`
- * for hops whose host and port are unchanged.
+ * Returns the connection draft or the field errors. When a connection is edited, each SSH hop keeps its
+ * pinned host key from `existing`, unless its host or port changed.
  */
 export function readForm(
   input: ConnectionForm,

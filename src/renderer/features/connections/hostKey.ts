@@ -6,7 +6,10 @@ export type Comparison =
   /** The text contains no fingerprint. */
   | { readonly outcome: 'unreadable' }
   | { readonly outcome: 'agrees' }
-  /** The fingerprint differs, and the key type is the same or unknown. May indicate a man-in-the-middle attack. */
+  /**
+   * The fingerprints differ, which may indicate a man-in-the-middle attack. The pasted key's type is the
+   * same or unknown.
+   */
   | { readonly outcome: 'differs'; readonly pasted: string }
   /** The pasted fingerprint is for another key type, so the two cannot be compared. */
   | { readonly outcome: 'otherKind'; readonly kind: string }

@@ -1,5 +1,5 @@
-// Adds a database to an app. Defaults to an unused name and prefix, the newest version and the node with the most
-// free disk space.
+// A dialog that adds a database to an app. It suggests an unused name and variable prefix. It preselects
+// the newest version and the node with the most free disk space.
 import { Autocomplete, Select, TextInput } from '@mantine/core'
 import { useState } from 'react'
 import {

@@ -26,7 +26,10 @@ import classes from './Databases.module.css'
 export interface DatabaseBackups {
   /** Null if the database is not listed. Undefined while loading. */
   readonly data: DataWithBackups | null | undefined
-  /** The database's backup rule, or null if it has none. Undefined while loading or if backups exclude the database. */
+  /**
+   * The database's backup rule, or null if it has none. Undefined while loading, or if the database is
+   * excluded from backups.
+   */
   readonly rule: AutomationRule | null | undefined
   readonly error: AppErrorData | null
 }

@@ -1,4 +1,5 @@
-// Offers the upgrade dialog when an image change is rejected because it would change a database's major version.
+// An image change is rejected if it would change a database's major version. This button then opens the
+// upgrade dialog.
 import { Button } from '@mantine/core'
 import { z } from 'zod'
 import { readDatabaseRecord } from '../../../shared/databases/databaseRecord.ts'

@@ -55,8 +55,9 @@ export function DesktopEvents() {
 }
 
 /**
- * Stops Alt shortcuts from focusing the menu bar. Electron does not see keys that the page handles, so it can
- * mistake Alt+Left or Alt+B in a terminal for Alt alone. The menu bar would then swallow the next keystrokes.
+ * Prevents Alt shortcuts from focusing the menu bar. Electron does not see keys that the page handles. It
+ * can therefore mistake a shortcut such as Alt+Left or Alt+B for Alt alone. The menu bar would then
+ * capture the next keystrokes.
  */
 function keepFocusAfterAltShortcuts(): () => void {
   const stop = new AbortController()

@@ -19,7 +19,8 @@ const settingsQuery = (client: DesktopClient) =>
   queryOptions({
     queryKey: ['desktopSettings'],
     queryFn: ({ signal }) => client.settings(undefined, { signal }),
-    // The user can also turn starting at login on or off in the system settings or in another window.
+    // Refetch on focus, because the option to start at login can also be changed in the system settings or in
+    // another window.
     refetchOnWindowFocus: 'always',
   })
 

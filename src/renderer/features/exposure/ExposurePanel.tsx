@@ -1,4 +1,5 @@
-// The full exposure review: open findings, nodes that were not checked, and dismissed findings.
+// Shows the full security review of what the cluster exposes. It lists open findings, unchecked nodes and
+// dismissed findings.
 import { Button, Group } from '@mantine/core'
 import { useDisclosure } from '@mantine/hooks'
 import type { ExposureReview } from '../../../shared/model/exposure.ts'

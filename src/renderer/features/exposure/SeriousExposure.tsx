@@ -1,4 +1,4 @@
-// The overview's list of serious exposure findings. The Cluster page has the full review.
+// Lists serious security findings on the Overview page. The Cluster page lists all findings.
 import { Link } from 'react-router'
 import { address } from '../../api/addresses.ts'
 import { errorData } from '../../api/followStream.ts'

@@ -1,4 +1,5 @@
-// Renders a cluster page, with a banner if its data is stale, or explains why the page cannot be shown.
+// Renders a cluster page and adds a banner if its data is stale. If the page cannot be shown, it explains
+// why.
 import { Button } from '@mantine/core'
 import { useContext } from 'react'
 import { Link, Outlet, useLocation } from 'react-router'
@@ -42,7 +43,8 @@ function Pages({ store }: { readonly store: ClusterStore }) {
   const scope = pathname === address.stacks(connection.id) ? null : 'of your stacks'
   const isConnected = wire.state === 'open' && state.link.state === 'connected'
   if (!canOpenPage(connection, pathname)) return <StackAccessDenied connection={connection} />
-  // A `swarm.*` error replaces the page. Other errors may be temporary, so a loaded page stays and is marked as stale.
+  // A `swarm.*` error replaces the page. Other errors may be temporary, so a page that has already loaded
+  // stays visible with a stale data warning.
   if (problem !== null && isConnected && (!synced || problem.code.startsWith('swarm.'))) {
     return <ClusterProblem problem={problem} connection={connection} onRetry={() => store.restart()} />
   }

@@ -1,4 +1,5 @@
-// Warns that the cluster data is stale, with its age, the cause and the time of the next retry.
+// Warns that the cluster data is stale. The banner shows the age of the data, the cause and the time of
+// the next retry.
 import { Button } from '@mantine/core'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { Failover } from '../../../shared/model/connection.ts'
@@ -105,7 +106,10 @@ export function ConnectionBanner({ state }: { readonly state: ClusterSnapshot })
 /** Excludes `docker.notRunning`, because a restarting Docker daemon recovers automatically. */
 const needsUserAction = ({ code }: AppErrorData): boolean => code !== 'docker.notRunning'
 
-/** Shown after a failover if the original manager is reachable but needs user action, such as unlocking or promotion. */
+/**
+ * Shown after Swarmdeck has failed over to another manager. It reports that the original manager is
+ * reachable but needs attention, such as being unlocked or promoted.
+ */
 function SavedManagerBanner({
   connectionId,
   failover: { from, to },

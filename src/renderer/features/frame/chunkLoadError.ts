@@ -1,5 +1,6 @@
-// Recovers from a failed chunk load. This happens if Swarmdeck is updated while a page is open, or if the network
-// changes mid-request, which aborts even requests to localhost. Browsers cache the failure until a reload.
+// Recovers when a JavaScript chunk fails to load. This happens if Swarmdeck is updated while a page is
+// open. A network change can also cause it, because that aborts even requests to localhost. Browsers cache
+// the failure until the page is reloaded.
 
 /** Matches the messages of Chromium, Firefox and Safari, and Vite's message for stylesheets. */
 const chunkErrorPattern =

@@ -1,7 +1,7 @@
 // Picks two initials for each cluster badge, avoiding duplicates if possible.
 import { clusterInitials } from '../../ui/format.ts'
 
-/** Keyed by name. In a conflict, the first cluster keeps the default initials. */
+/** Returns initials by cluster name. If two clusters would get the same initials, the first one keeps them. */
 export function distinctInitials(names: readonly string[]): ReadonlyMap<string, string> {
   const taken = new Set<string>()
   return new Map(

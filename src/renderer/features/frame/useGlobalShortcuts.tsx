@@ -5,7 +5,10 @@ import { address } from '../../api/addresses.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { ShortcutList } from './ShortcutList.tsx'
 
-/** Back and forward are disabled in text fields, in which the same keys move the cursor by word. */
+/**
+ * The back and forward shortcuts are disabled in text fields, because the same keys move the cursor by
+ * word.
+ */
 export function useGlobalShortcuts(): void {
   const navigate = useNavigate()
   useHotkeys([['mod+,', () => void navigate(address.settings)]], [])

@@ -2,7 +2,7 @@
 import { useEffect } from 'react'
 import { matchPath } from 'react-router'
 
-/** Routes of a cluster, first match wins. `:name` stands for the object that the page shows. */
+/** Window titles by cluster route. The first match wins. `:name` stands for the object that the page shows. */
 const clusterTitles: readonly (readonly [route: string, title: string])[] = [
   ['overview', 'Overview'],
   ['topology', 'Topology'],
@@ -40,7 +40,10 @@ const clusterTitles: readonly (readonly [route: string, title: string])[] = [
   ['cluster/recovery', 'Recovery · Cluster'],
 ]
 
-/** For example `web · Services`. Nodes are addressed by ID, so `findHostname` supplies their name. */
+/**
+ * Returns a title such as `web · Services`. A node's URL contains only its ID, so `findHostname` looks up
+ * its name.
+ */
 export function clusterPageTitle(pathname: string, findHostname: (id: string) => string | undefined): string {
   for (const [route, title] of clusterTitles) {
     const pattern: string = `/c/:connectionId/${route}`

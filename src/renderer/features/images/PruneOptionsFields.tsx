@@ -21,14 +21,18 @@ interface PruneOptionsFieldsProps {
   readonly value: PruneOptions
   /** The items of each kind that could be removed right now. */
   readonly found?: Readonly<Record<Kind, readonly SpaceItem[]>>
-  /** True when editing a scheduled rule, which also offers resource types that currently have nothing to remove. */
+  /**
+   * True when editing a scheduled rule. The form then also lists resource types that have nothing to remove
+   * right now.
+   */
   readonly isRule: boolean
   readonly onChange: (change: Partial<PruneOptions>) => void
 }
 
 export function PruneOptionsFields({ value, found, isRule, onChange }: PruneOptionsFieldsProps) {
   const isOffered = (kind: Kind): boolean =>
-    // A rule shows the volumes option only if it was enabled through the API, so that the user can turn it off.
+    // Rules normally hide the option to remove volumes. Show it if it was enabled through the API, so that the
+    // user can turn it off.
     isRule ? kind !== 'volumes' || value.volumes : kind === 'images' || (found?.[kind].length ?? 0) > 0
   const amountOf = (items: readonly SpaceItem[]): string | number => {
     const bytes = items.reduce((sum, item) => sum + item.bytes, 0)

@@ -11,7 +11,7 @@ import { getImagesToCheck } from './imageLabels.ts'
 /** Refresh rarely, because Docker recalculates disk usage on every request. */
 const REFRESH_INTERVAL_MS = 5 * 60_000
 
-/** @param sizes if true, also measures volume sizes and disables automatic refresh, because measuring is slow */
+/** @param sizes if true, also measures volume sizes. This is slow, so it disables automatic refresh. */
 export function useImages(connectionId: string, sizes = false): NodeScan<ImageInventory> {
   const read = useCallback(
     (client: Client, signal: AbortSignal) => client.images.read({ connectionId, sizes }, { signal }),
@@ -25,7 +25,10 @@ export function useImages(connectionId: string, sizes = false): NodeScan<ImageIn
   })
 }
 
-/** Looks up newer tags, keyed by image name, once all nodes have responded. The main process caches them for a day. */
+/**
+ * Looks up newer tags once all nodes have responded, and returns them by image name. The main process
+ * caches the results for a day.
+ */
 export function useNewerTags(
   connectionId: string,
   reading: ImageInventory | null,

@@ -148,7 +148,10 @@ export function LineDetails({ line, onFind, onAround }: LineDetailsProps) {
   )
 }
 
-/** Returns the field as it appears in the line, such as `"status":400`. The value alone would match too much. */
+/**
+ * Returns the field as it appears in the line, such as `"status":400`. Searching for the value alone would
+ * match unrelated lines.
+ */
 function findFieldText(text: string, name: string, value: string): string {
   const key = name.slice(name.lastIndexOf('.') + 1)
   const literal = (part: string): string => toRegExp({ text: part, isRegex: false, matchCase: true }).source

@@ -83,8 +83,8 @@ export function LogLines(props: LogLinesProps) {
     getScrollElement: () => viewport.current,
     estimateSize: (index) => (days.has(index) ? LINE_HEIGHT_PX + DAY_HEADER_HEIGHT_PX : LINE_HEIGHT_PX),
     overscan: following ? 4 : 20,
-    // Recreate the callback to tell the virtualizer that the rows changed. Line keys are needed only if row heights
-    // are measured.
+    // A new callback tells the virtualizer that the rows changed. It needs each line's key only if it measures
+    // row heights.
     getItemKey: useCallback(
       (index: number) => (isMeasured ? (rows[index]?.line.key ?? index) : index),
       [rows, isMeasured],

@@ -43,7 +43,10 @@ export interface LogsPaneProps {
   readonly target: LogTarget
 }
 
-/** The row limit while following high-volume output. Laying out every row would allocate megabytes per render. */
+/**
+ * The maximum number of rows to show in follow mode when lines arrive quickly. Laying out every row would
+ * allocate megabytes per render.
+ */
 const MAX_TAIL_ROWS = 1_000
 
 const EMPTY_SET: ReadonlySet<never> = new Set()
@@ -409,7 +412,7 @@ const useDisplay = () =>
 
 const columnChoiceSchema = z.object({ isOn: z.boolean(), chosen: z.array(z.string()).readonly() })
 
-/** The column selection is saved per subject: a stack, a standalone service or a node. */
+/** The selected columns are saved separately for each stack, standalone service and node. */
 function useColumns(subject: string, lines: readonly DisplayLine[]) {
   const [incremental] = useState(() => new IncrementalColumns())
   const { all, isStructured, first } = useMemo(() => incremental.update(lines), [incremental, lines])

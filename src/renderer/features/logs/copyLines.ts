@@ -1,5 +1,6 @@
-// Builds clipboard text with one line per log row and spaces between the cells. The list is virtualized, so the rows
-// between the ends of the selection come from the data rather than the DOM.
+// Builds the clipboard text for selected log rows. Each row becomes one line, with spaces between its
+// cells. The list is virtualized, so rows in the middle of the selection are read from the log data
+// instead of the DOM.
 
 /** @param cells returns the full text of a row's cells, in display order */
 export function getClipboardText(

@@ -19,7 +19,10 @@ type IsHit = ((line: DisplayLine) => boolean) | null
 export class IncrementalHistogram {
   #lines: readonly DisplayLine[] = []
   #isHit: IsHit = null
-  /** Prefix sums: the number of lines of each kind before each index, with a final entry for the total. */
+  /**
+   * For each kind of line, entry `i` is the number of such lines before index `i`. The last entry is the
+   * total.
+   */
   #prefixSums: Record<Kind, number[]> = { error: [0], warn: [0], hit: [0] }
 
   /** Divides the time between the first and last line into `bins` equal intervals. Empty if there are no lines. */

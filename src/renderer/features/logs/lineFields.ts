@@ -51,7 +51,10 @@ export function fieldsOf(line: DisplayLine): LineFields | null {
 
 const signatureCache = new WeakMap<DisplayLine, string>()
 
-/** Returns a key for detecting repeated errors and warnings. It ignores fields such as the time. Null for other levels. */
+/**
+ * Returns a key that is equal for repeats of the same error or warning. It ignores fields such as the
+ * time. Returns null for other log levels.
+ */
 export function getErrorSignature(line: DisplayLine): string | null {
   if (!isErrorOrWarning(line)) return null
   const cached = signatureCache.get(line)

@@ -42,7 +42,10 @@ describe('LineSearch', () => {
   afterEach(() => void vi.useRealTimers())
 
   let ended = 0
-  /** Responds on the next tick, except to a pattern with catastrophic backtracking. */
+  /**
+   * A fake search worker that responds on the next tick. It never responds to a pattern with catastrophic
+   * backtracking.
+   */
   const start = (): Searcher => ({
     search({ search: query, lines }, onMessage) {
       onMessage('begun')

@@ -34,7 +34,10 @@ export class LineSearch {
   #search: LogSearch | null = null
   #hits = new Map<number, Hits>()
   #waiting: DisplayLine[] = []
-  /** The key of the last line queued for searching. Keys follow arrival order, so out-of-order lines are not skipped. */
+  /**
+   * The key of the last line that was queued for searching. Keys increase in arrival order, so a late line
+   * with an older timestamp is still searched.
+   */
   #lastQueuedKey = -1
 
   constructor(startSearcher: () => Searcher) {

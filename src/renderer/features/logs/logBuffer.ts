@@ -101,7 +101,8 @@ export class LogBuffer {
   }
 
   private trim(): void {
-    // Trim in steps of 2%. Removing one line per append would shift the whole array each time.
+    // Trim only when the buffer is 2% over its limit. Removing one line per append would shift the whole array
+    // each time.
     if (this.lines.length <= this.maxLines * 1.02 && this.characters <= MAX_BUFFER_CHARS * 1.02) return
     let count = 0
     while (this.lines.length - count > this.maxLines || this.characters > MAX_BUFFER_CHARS) {

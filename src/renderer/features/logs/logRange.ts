@@ -4,12 +4,18 @@ export interface LogRange {
   readonly tail: LogQuery['tail']
   /** A duration before now, an ISO timestamp, or null for no time limit. */
   readonly since: string | null
-  /** Set for a history search. The nodes return only lines that contain one of these strings, and follow mode is off. */
+  /**
+   * Set when searching past logs, which turns follow mode off. The nodes return only the lines that contain
+   * one of the strings in `holds`.
+   */
   readonly search?: { readonly holds: readonly string[]; readonly matchCase: boolean }
 }
 
 export const DEFAULT_RANGE: LogRange = { tail: 500, since: null }
-/** Combined logs are limited by time, because services log at very different rates. */
+/**
+ * A log that combines several services is limited by time instead of line count, because services log at
+ * very different rates.
+ */
 export const DEFAULT_COMBINED_RANGE: LogRange = { tail: 'all', since: '15m' }
 export const allLines: LogRange = { tail: 'all', since: null }
 

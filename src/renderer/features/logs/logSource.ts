@@ -135,7 +135,10 @@ export class LogSource {
   }
 }
 
-/** How far a task's stdout or stderr has been read: the latest timestamp, and the lines logged at that time. */
+/**
+ * Records how far a task's stdout or stderr has been read. It holds the latest timestamp and the lines
+ * with that timestamp.
+ */
 interface ReadPosition {
   readonly at: string
   readonly texts: ReadonlySet<string>
@@ -169,7 +172,10 @@ function createNewLineFilter(positions: ReadonlyMap<string, ReadPosition>): (lin
 /** When resuming, ignore tasks whose last line is this far behind the newest line. They have probably stopped. */
 const MAX_CLOCK_SKEW_MS = 300_000
 
-/** Returns the time to resume from: the oldest read position within MAX_CLOCK_SKEW_MS of the newest line. */
+/**
+ * Returns the time from which to resume the log stream. This is the oldest read position, ignoring any
+ * that are more than MAX_CLOCK_SKEW_MS behind the newest line.
+ */
 function getResumeTime(positions: ReadonlyMap<string, ReadPosition>, newest: DisplayLine): string {
   const bound = new Date(newest.ms - MAX_CLOCK_SKEW_MS).toISOString()
   const oldest = [...positions.values()]

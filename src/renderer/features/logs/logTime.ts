@@ -1,4 +1,5 @@
-// Formats log timestamps and histogram ticks in the user's time zone. Line timestamps avoid Intl, which is ten times slower.
+// Formats log timestamps and histogram ticks in the user's time zone. Log timestamps are formatted without
+// Intl, because it is ten times slower.
 import { binarySearch } from './binarySearch.ts'
 
 const months = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec']

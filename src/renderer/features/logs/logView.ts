@@ -40,7 +40,10 @@ export interface LogView {
 /** The number of frames that a folded stack trace still shows. */
 const VISIBLE_FRAMES = 1
 
-/** A click selects only that level, and a second click selects all levels. With a modifier key, it toggles the level. */
+/**
+ * Clicking a log level shows only that level, and clicking it again shows all levels. A click with a
+ * modifier key toggles just that level.
+ */
 export function selectLevel(
   previous: ReadonlySet<LogLevel>,
   level: LogLevel,
@@ -66,7 +69,10 @@ export class IncrementalView {
   #count = 0
   /** The key of the first line in the current sequence of repeated lines. */
   #run = -1
-  /** The current stack trace of each task. Lines from different tasks are interleaved. */
+  /**
+   * The stack trace that each task is currently logging. It is tracked per task, because lines from
+   * different tasks are interleaved.
+   */
   #traces = new Map<string, { head: number; frames: number; row: number; hidden: boolean }>()
 
   update(lines: readonly DisplayLine[], filter: LogFilter): LogView {
@@ -151,8 +157,8 @@ function isRepeatedError(previous: DisplayLine, line: DisplayLine): boolean {
 }
 
 /**
- * Returns how many lines were dropped from the front, provided that new lines were only appended. Returns null after any
- * other change.
+ * Returns how many lines were dropped from the start of the log. Returns null if the log changed in any
+ * way other than dropping old lines and appending new ones.
  */
 export function countDroppedLines(
   previous: readonly DisplayLine[],
@@ -165,7 +171,8 @@ export function countDroppedLines(
 }
 
 /**
- * Formats the filtered lines, including folded lines, for download: timestamp, task, stream and text, separated by tabs.
+ * Formats the filtered lines for download, including folded lines. Each line has the timestamp, task,
+ * stream and text, separated by tabs.
  */
 export function formatLogDownload(
   lines: readonly DisplayLine[],

@@ -13,7 +13,10 @@ export function getRequiredLiterals({ text, isRegex, matchCase }: LogSearch): re
   return texts === null || texts.length > MAX_LITERALS ? [] : [...new Set(texts)]
 }
 
-/** Case-insensitive grep on the nodes only works for ASCII, so this keeps the longest ASCII run. */
+/**
+ * On the nodes, case-insensitive grep works only for ASCII. A case-insensitive search therefore uses the
+ * longest ASCII substring.
+ */
 function toSearchableLiteral(text: string, matchCase: boolean): string {
   if (matchCase) return text
   const parts = text.split(/[^\x20-\x7e]+/)
@@ -56,7 +59,10 @@ function fromElement(element: AST.Element, matchCase: boolean): readonly string[
   return null
 }
 
-/** Prefers the set whose shortest literal is longer, because it filters out more lines. */
+/**
+ * Compares the shortest string in each set. The set with the longer one wins, because it filters out more
+ * lines.
+ */
 function pickMoreSelective(
   a: readonly string[] | null,
   b: readonly string[] | null,

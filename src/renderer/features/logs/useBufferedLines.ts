@@ -1,4 +1,5 @@
-// Takes snapshots of the log buffer for rendering. Slower renders get fewer updates, and a paused log gets none.
+// Takes snapshots of the log buffer for rendering. If rendering is slow, snapshots are taken less often.
+// No snapshots are taken while the log is paused.
 import { startTransition, useEffect, useRef, useState } from 'react'
 import type { LogBuffer, DisplayLine } from './logBuffer.ts'
 
@@ -17,7 +18,7 @@ interface Snapshot extends BufferedLines {
 }
 const EMPTY: BufferedLines = { lines: [], waiting: 0, isFlood: false }
 
-/** Ratio of the pause after a render to the render's duration. The pause keeps the UI responsive. */
+/** After a render, wait this many times its duration before rendering again. This keeps the UI responsive. */
 const IDLE_FACTOR = 3
 /** If this many lines arrive between renders, rendering is throttled to once per FLOOD_INTERVAL_MS. */
 const FLOOD_LINES = 200

@@ -38,7 +38,8 @@ interface MetricValueProps {
 }
 
 /**
- * The formatted age of a stale value. Null if it is at most three poll intervals old.
+ * Returns the formatted age of a metric. Returns null unless the metric is more than three poll intervals
+ * old.
  * @param at the time of the reading by the server's clock, or null for the latest reading
  */
 function useMetricAge(metrics: LiveMetrics, at: string | null): string | null {
@@ -53,7 +54,10 @@ function useMetricAge(metrics: LiveMetrics, at: string | null): string | null {
   )
 }
 
-/** Whole seconds, or whole minutes after the first minute, so that stale values do not rerender every second. */
+/**
+ * Rounds an age to seconds, or to minutes once it exceeds a minute. This avoids rerendering old values
+ * every second.
+ */
 const roundAgeSeconds = (ms: number): number =>
   ms < 60_000 ? Math.floor(ms / 1000) : Math.floor(ms / 60_000) * 60
 
@@ -129,7 +133,8 @@ function NodeTrend({ nodeId, of: metric }: NodeTrendProps) {
   const metrics = useMetrics()
   const recorded = useQuery({
     ...metricsQuery(useClient(), useConnectionId(), { kind: 'node', id: nodeId }, '15m'),
-    // The trend cannot be drawn before the first reading, and the page's other requests are more urgent.
+    // Wait for the first metrics before requesting the trend. It cannot be drawn without them, and the page's
+    // other requests are more urgent.
     enabled: metrics.at !== null,
     refetchInterval: false,
     staleTime: 60_000,

@@ -1,4 +1,5 @@
-// Chart controls for the time range and the breakdown. They sit at the end of a tab row and are stored in the URL.
+// Controls for a chart's time range and breakdown, shown at the end of a tab row. Their values are stored
+// in the URL.
 import { SegmentedControl } from '@mantine/core'
 import { useSearchParams } from 'react-router'
 import { metricsRange, type MetricsRange, type MetricsSubject } from '../../../shared/model/metrics.ts'
@@ -21,7 +22,7 @@ export function useMetricsRange(): readonly [MetricsRange, (range: string) => vo
 
 export type MetricsLines = 'each' | 'sum' | 'node'
 
-/** Defaults to the total for a node, and to the breakdown for a service or stack. */
+/** By default, a node's charts show a single total. The charts of a service or stack show separate lines. */
 export function useMetricsLines(
   kind: MetricsSubject['kind'],
 ): readonly [MetricsLines, (lines: string) => void] {

@@ -202,7 +202,8 @@ function Charts({
               marks={marks}
               // All charts have the same markers, so only the first chart's markers are keyboard-focusable.
               hasMarkStops={index === 0}
-              // Show no recording gaps on the restarts chart, because Swarm tracks recent restarts even while Swarmdeck is closed.
+              // The restarts chart does not mark gaps in the recorded metrics, because Swarm tracks recent restarts even
+              // while Swarmdeck is closed.
               gaps={chart.id === 'restarts' ? none : gaps}
               cursor={cursor}
               onCursor={setCursor}
@@ -288,7 +289,10 @@ interface ValuesProps {
 
 const MAX_BREAKDOWN_ROWS = 5
 
-/** The values at the crosshair, highest first. A total also lists its largest contributors. */
+/**
+ * Lists the values at the crosshair, highest first. If the chart shows a total, the largest contributors
+ * are listed too.
+ */
 function Values({ chart, index, time, events, nodeOfTask }: ValuesProps) {
   const at = <Line extends { readonly values: ChartLine['values'] }>(lines: readonly Line[]) =>
     lines

@@ -188,7 +188,10 @@ function boundsOf(
 
 type Series = MetricsHistory['cpu'][number]
 
-/** Returns one line in `color` for the total if `isSum` is true, and otherwise a different color for each series. */
+/**
+ * If `isSum` is true, returns a single line for the total, drawn in `color`. Otherwise, each series gets a
+ * line in a different color.
+ */
 function linesOf(all: readonly Series[], isSum: boolean, color: Role, bySlot = false): ChartSeries {
   const breakdown = all.filter((series) => series.name !== '')
   const total = all.find((series) => series.name === '')?.values ?? null
@@ -270,7 +273,8 @@ const MAX_REPLICA_ROWS = 8
 /**
  * Plots task exits with one row per replica. If not all replicas fit, those with the most failures are shown.
  * @param exits the recorded exits
- * @param tasks Swarm's task history, which adds replaced tasks and failures that are not recorded yet
+ * @param tasks Swarm's task history. It supplies replaced tasks, and failures that Swarmdeck has not
+ * recorded yet.
  */
 export function restartsView(
   exits: MetricsHistory['exits'],

@@ -15,7 +15,10 @@ export function useWarningThresholds(nodeId: string): Limits {
   return useMemo(() => getWarningThresholds(rules ?? [], name), [rules, name])
 }
 
-/** For each metric, the lowest threshold of the rules that cover this node, or else the default. */
+/**
+ * Returns each metric's lowest threshold among the alert rules for this node. A metric without a rule gets
+ * the default threshold.
+ */
 export function getWarningThresholds(rules: readonly AlertRule[], name: string | undefined): Limits {
   const applicableRules = rules.filter(
     ({ on, only }) => on && (only.length === 0 || (name !== undefined && only.includes(name))),

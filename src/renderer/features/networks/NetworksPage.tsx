@@ -128,7 +128,7 @@ function networkColumns(connectionId: string): readonly Column<NetworkRow>[] {
       characters: ({ services }) => services[0]?.name.length ?? 0,
       sortBy: ({ services }) => services.length,
       text: ({ services }) => services.map((service) => service.name).join(' '),
-      // A list of links would overflow the cell, so the network's page lists the services.
+      // The services are listed on the network's page, because a list of links would overflow this cell.
       cell: ({ network, services }) => {
         const [first] = services
         if (first === undefined) return <Dash label="no services" />

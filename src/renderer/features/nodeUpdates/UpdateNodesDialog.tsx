@@ -28,7 +28,7 @@ export function UpdateNodesDialog({ action, ...props }: UpdateNodesDialogProps) 
   return (
     <DraftActionForm
       {...props}
-      // The preview assumes consent, so that the user can read the consequences before agreeing.
+      // Request the preview as if the user had already agreed, so that they can read the consequences first.
       action={{
         kind: 'node.update',
         ...options,

@@ -1,4 +1,5 @@
-// Each row requests its own updates, so a large swarm checks only the nodes that are on screen.
+// Each row requests the available package updates for its own node, so only the nodes on screen are
+// checked.
 import { useQuery } from '@tanstack/react-query'
 import { UNSUPPORTED_REASON } from '../../../shared/model/nodeUpdates.ts'
 import { useClient } from '../../api/ApiProvider.tsx'

@@ -33,7 +33,8 @@ export function DrainDialog({ actions: requested, ...common }: DrainDialogProps)
   const [startedMoves, setStartedMoves] = useState<readonly Operation[]>([])
   const nodes = actions.map(({ node }) => node)
   const moves = useDrainMoves(common.connectionId, nodes, startedMoves)
-  // Switching between the two forms removes the focused button, and the dialog sets the focus only when it opens.
+  // Restore the focus after switching between the two forms. The switch removes the focused button, and the
+  // dialog sets the focus only when it opens.
   useDidUpdate(
     () => document.querySelector<HTMLElement>('[role="dialog"] [data-autofocus]')?.focus(),
     [serviceToMove],

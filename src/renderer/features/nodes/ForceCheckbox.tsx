@@ -22,7 +22,10 @@ export function ForceCheckbox({ force, onChange, label, consequence }: ForceChec
   )
 }
 
-/** Places the checkbox below the error. If it is checked and the error has cleared, it moves next to the other fields. */
+/**
+ * Places the checkbox below the error. If the error clears while the checkbox is checked, the checkbox
+ * moves next to the other fields.
+ */
 export function createForceSlots(props: ForceCheckboxProps): {
   readonly inForm: (error: AppErrorData | null) => ReactNode
   readonly afterError: (error: AppErrorData) => ReactNode

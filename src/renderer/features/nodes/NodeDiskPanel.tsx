@@ -87,7 +87,8 @@ interface DiskUsageProps {
 
 export function DiskUsage({ disk: { parts: categories, notes }, used, total }: DiskUsageProps) {
   const dockerBytes = categories.reduce((sum, { bytes }) => sum + bytes, 0)
-  // Docker counts links and sparse files differently from the file system, so the remainder can be negative.
+  // Clamp to zero, because Docker can report more usage than the file system. The two count links and sparse
+  // files differently.
   const otherBytes = used === null ? 0 : Math.max(0, used - dockerBytes)
   const rows = [
     ...categories.map(({ kind, bytes, largest }) => ({

@@ -1,4 +1,5 @@
-// Sets a custom address and credentials for one node. They are saved only if a test reaches that node.
+// Sets a custom address and credentials for one node. They are saved only if a connection test reaches
+// that node.
 import { Modal, SegmentedControl } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import type { Connection, Endpoint, ConnectionDraft } from '../../../shared/model/connection.ts'
@@ -71,7 +72,10 @@ export function NodeRouteDialog({ connectionId, node, link, onClose }: NodeRoute
   )
 }
 
-/** Uses the existing custom route, or else the cluster's SSH settings with the node's address. */
+/**
+ * Starts from the node's custom connection settings. If it has none, uses the cluster's SSH settings with
+ * the node's address.
+ */
 function initialForm(
   custom: Endpoint | null,
   connection: Connection | null,

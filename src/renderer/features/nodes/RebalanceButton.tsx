@@ -8,7 +8,10 @@ import { ToolButton } from '../../ui/ToolButton.tsx'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 
-/** Above this many services, the balance is checked on click, because checking on every update is too slow. */
+/**
+ * With more services than this, the task distribution is checked only when the button is clicked. Checking
+ * on every cluster update would be too slow.
+ */
 const MAX_LIVE_CHECK_SERVICES = 500
 /** The most services that one rebalance action accepts. Services with the most tasks to move take priority. */
 const MAX_SERVICES_PER_ACTION = 500

@@ -1,4 +1,5 @@
-// Promotes or demotes a node. Breaking the quorum requires checking a box and typing the node's name.
+// Promotes or demotes a node. If the change would break quorum, the user must check a box and type the
+// node's name.
 import { useMemo, useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'

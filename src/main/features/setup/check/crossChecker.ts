@@ -71,7 +71,10 @@ export class CrossChecker {
     return this.#existingSwarm?.addresses ?? []
   }
 
-  /** Returns the cross-server findings, which override the server's own findings on the same topic. */
+  /**
+   * Returns the findings from comparing this server with the others. Each replaces a finding on the same
+   * topic from the server's individual check.
+   */
   findings(machineId: string): readonly Finding[] {
     return this.#findings.get(machineId) ?? []
   }
@@ -96,7 +99,10 @@ export class CrossChecker {
     }
   }
 
-  /** Retests connectivity if roles or addresses changed. If only address pools changed, just recomputes findings. */
+  /**
+   * Tests connectivity again if roles or addresses changed. A change to the address pools only recomputes
+   * the findings.
+   */
   refresh(checks: readonly MachineCheck[]): void {
     if (this.#probeKey === '') return
     if (this.#probeKey !== toProbeKey(this.#deps.context())) void this.start(checks, DEBOUNCE_MS)

@@ -78,8 +78,9 @@ export async function readExistingSwarm(
 }
 
 /**
- * Converts an existing node to a check result, so that its name and MTU are available like a new server's.
- * The advertised address is listed first. There are no findings, because the node already works.
+ * Converts an existing node to a check result, so that callers can read its name and MTU as they do for a
+ * new server. The advertised address is listed first. There are no findings, because the node already
+ * works.
  */
 export const toMemberCheck = ({ id, address, facts }: Member): MachineCheck => ({
   machineId: id,

@@ -42,7 +42,10 @@ export class MachineChecker {
     return this.#crossChecker.nodeAddresses
   }
 
-  /** Results without the cross-server findings. Roles and addresses are recommended from these alone. */
+  /**
+   * The results of checking each server individually. Role and address recommendations use only these
+   * results.
+   */
   get localChecks(): MachineCheck[] {
     return [...this.#results.values()]
   }
@@ -116,7 +119,7 @@ export class MachineChecker {
     this.#jobs.get(machineId)?.abort(stoppedError())
     const job = new AbortController()
     this.#jobs.set(machineId, job)
-    // sshd keeps refusing commands on the old connection after an expired password is changed.
+    // After the user changes an expired password, sshd still refuses commands on the existing connection.
     const wasExpired =
       this.#results.get(machineId)?.findings.some(({ error }) => error?.code === 'ssh.passwordExpired') ===
       true

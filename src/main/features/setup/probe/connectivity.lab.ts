@@ -1,5 +1,5 @@
-// Tests connectivity probes on five real hosts. For each kind of firewall, a test blocks a port, then checks
-// that the probes identify the firewall rule and that the suggested fix opens the port.
+// Tests connectivity probes on five real hosts. Each test blocks a port with a different kind of firewall.
+// The probes must identify the firewall rule, and the suggested fix must open the port.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, noBase, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
 import type { ReachProbe, Remedy } from '../../../../shared/model/setup.ts'

@@ -18,7 +18,10 @@ export interface Peer extends RemedyTarget {
   getFinding(about: FindingTopic): Finding | undefined
 }
 
-/** Returns findings by server ID. Each replaces the server's own finding on the same topic. */
+/**
+ * Returns findings by server ID. Each replaces a finding on the same topic from the server's individual
+ * check.
+ */
 export function compareMachines(
   checks: readonly MachineCheck[],
   context: ComparisonContext,

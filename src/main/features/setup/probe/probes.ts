@@ -35,8 +35,8 @@ export interface Probes {
   ): Promise<InspectionResult>
   /**
    * Compares servers to find duplicate engine IDs or hostnames, clock skew, address conflicts and membership in
-   * another swarm. Pure and idempotent. Returns findings by server ID, each of which replaces the server's own
-   * finding with the same `about`.
+   * another swarm. The function is pure. It returns findings by server ID. Each replaces the finding with
+   * the same `about` value from the server's individual check.
    */
   compare(
     checks: readonly MachineCheck[],

@@ -1,5 +1,5 @@
-// Tests that a Docker restart cannot leave a manager locked before the user has seen the unlock key, and that
-// a locked server is assumed to be in another swarm unless it provably belongs to the setup's swarm.
+// A Docker restart must not leave a manager locked before the user has seen the unlock key.
+// A locked server must be treated as a member of another swarm, unless the setup can prove otherwise.
 import { readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'

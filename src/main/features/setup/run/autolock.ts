@@ -52,7 +52,7 @@ const setAutolock = (engine: Engine, isOn: boolean, signal: AbortSignal): Promis
 
 /**
  * Turns autolock off during `work`, because unlocking a restarted manager can break its overlay networking.
- * This applies only to a new, unused swarm, since turning autolock back on generates a new unlock key.
+ * It does so only in a new, unused swarm, because turning autolock back on generates a new unlock key.
  */
 export async function withoutAutolock<T>(context: RunContext, work: () => Promise<T>): Promise<T> {
   const { signal, spec, mayStopTasks } = context
@@ -117,9 +117,9 @@ export async function waitForRejoin(
 }
 
 /**
- * Unlocks a server that has become locked since an earlier run added it.
- * Throws `swarm.locked` if the server is in another swarm or the key is unavailable, and `swarm.unlockKeyWrong`
- * if the key is rejected.
+ * Unlocks a server that an earlier setup run added and that is now locked.
+ * Throws `swarm.locked` if the server is in another swarm or the key is unavailable.
+ * Throws `swarm.unlockKeyWrong` if Docker rejects the key.
  */
 export async function unlockMachine(
   context: RunContext,

@@ -9,8 +9,10 @@ beforeAll(startFastClock)
 const names = ['m1', 'm2', 'm3']
 
 /**
- * A connection loss at write request number `at` (0 means before any request). If `when` is `asked`, the
- * request never arrives. If it is `done`, the request is applied but the response is lost.
+ * Describes a connection loss during a write request. `at` is the number of the request, or 0 for a loss
+ * before the first request.
+ * If `when` is `asked`, the request never arrives.
+ * If `when` is `done`, Docker applies the request but the response is lost.
  */
 interface Outage {
   readonly at: number

@@ -37,7 +37,10 @@ const listServers = ({ spec, skippedIds }: RunContext) =>
 const listMembers = async (context: RunContext) =>
   context.spec.kind === 'new' ? [] : listNodes(await managerEngine(context), context.signal)
 
-/** Only adds addresses to existing rules, so it cannot interrupt traffic between the nodes. */
+/**
+ * This step only adds addresses to the existing firewall rules, so it cannot interrupt traffic between
+ * nodes.
+ */
 export const allowServers: StepHandler = {
   timeoutMs: STEP_TIMEOUT_MS,
   cancelable: true,

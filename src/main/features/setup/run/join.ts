@@ -59,14 +59,15 @@ export const join: StepHandler = {
     const before = await waitForPendingJoin(context, machine, engine)
     const isMember = before.state === 'active' && before.nodeId !== null
     if (isMember && !isInTargetSwarm(before, context.spec)) throw otherSwarmError(machine.name, before)
-    // The server may have a node ID that the swarm no longer lists, for example if it was down during an undo.
+    // The server may have a node ID that the swarm no longer lists. For example, it may have been down while
+    // the setup was undone.
     const listedNodes = isMember ? await listNodesWithRetry(manager, context.signal) : []
     let nodeId = listedNodes.find(({ id }) => id === before.nodeId)?.id ?? null
     let remark = ''
     if (nodeId === null) {
       assertUnlocked(machine.name, before)
-      // Read the join parameters first, which fails if the swarm has no quorum. A partially joined manager must
-      // not leave the swarm while quorum is lost.
+      // A partially joined manager must not leave a swarm that has lost quorum. Read the join parameters first,
+      // because that request fails without quorum.
       const joinParams = await readJoinParams(context, machine, manager)
       const staleNodeId = await leavePartialJoin(context, machine, engine)
       nodeId = await sendJoin(context, machine, engine, joinParams)

@@ -32,8 +32,8 @@ export async function readJoinParams(
 }
 
 /**
- * Waits up to ten seconds for managers added outside this run to finish joining. This run's own managers have
- * already finished. Throws if the user stops the run.
+ * Waits up to ten seconds for managers that someone else is adding to finish joining. The managers from
+ * this setup have already joined. Throws if the user stops the setup.
  */
 async function waitForJoiningManagers(context: RunContext, manager: Engine): Promise<void> {
   const { spec, signal, stop } = context

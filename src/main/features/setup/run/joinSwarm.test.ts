@@ -102,7 +102,7 @@ describe('adding servers to an existing swarm', () => {
   })
 })
 
-// Two managers must never join at the same time, even if one was added outside this run.
+// Two managers must never join at the same time, even if someone else is adding one of them.
 describe('a manager that joins a swarm', () => {
   const waitingText = 'Waiting until m2 has finished joining'
 

@@ -6,8 +6,8 @@ import { canForceLeave, assertUnlocked } from './swarmOwnership.ts'
 import { engineOf, type RunContext } from './stepHandler.ts'
 
 /**
- * Forces a server to leave this run's swarm. A server that has moved to another swarm is not changed.
- * Throws connection errors or `swarm.locked`, in which case the server still considers itself a node.
+ * Forces a server to leave the setup's target swarm. Does nothing if the server is now in another swarm.
+ * Throws connection errors or `swarm.locked`. After an error, the server still considers itself a node.
  */
 export async function leave(context: RunContext, machine: MachineSpec): Promise<string> {
   let detail: string

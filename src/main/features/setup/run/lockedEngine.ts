@@ -1,5 +1,5 @@
-// A locked daemon does not report its swarm ID, so it is read from the node certificate. A server is never
-// forced to leave a swarm unless that swarm provably belongs to this run.
+// A locked daemon does not report its swarm ID, so this module reads the ID from the node certificate. The
+// setup forces a server to leave a swarm only if that ID matches the target swarm.
 import { AppError } from '../../../../shared/errors.ts'
 import { shellQuote } from '../../../../shared/text/shellQuote.ts'
 import { dockerRootDir } from '../../cluster/index.ts'
@@ -8,8 +8,10 @@ import type { MachineSpec } from '../setupDocument.ts'
 import type { RunContext } from './stepHandler.ts'
 
 /**
- * Checks whether a locked server belongs to this setup's swarm. Returns `untold` if its certificate cannot be read.
- * If no swarm ID is saved yet, the swarm is `foreign`, because the setup saves the ID before enabling autolock.
+ * Checks whether a locked server is in the setup's target swarm.
+ * Returns `untold` if the node certificate cannot be read.
+ * Returns `foreign` if the setup has not saved a swarm ID yet, because it saves the ID before it enables
+ * autolock.
  */
 export async function identifyLockedSwarm(
   context: RunContext,

@@ -1,4 +1,5 @@
-// Picks a manager to query: the manager of the cluster connection, or the first responding manager that this run added.
+// Picks a manager to query. For an existing swarm, this is the connected manager. Otherwise, it is the
+// first of the setup's managers that responds.
 import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { engineRequest } from '../../../core/docker/engineRequest.ts'
@@ -8,7 +9,8 @@ import type { RunContext } from './stepHandler.ts'
 const PING_TIMEOUT_MS = 5000
 
 /**
- * Throws the first manager's error if none responds, or `swarm.none` if the swarm does not exist yet.
+ * If no manager responds, throws the error from the first manager. Throws `swarm.none` if the swarm does
+ * not exist yet.
  * @param except the ID of a server that is about to leave
  */
 export async function managerEngine(

@@ -1,4 +1,5 @@
-// The final check before the swarm changes: Docker responds on every server, and none is in another swarm.
+// Runs the final check before the setup changes the swarm. Docker must respond on every server, and no
+// server may be in another swarm.
 import { AppError } from '../../../../shared/errors.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
@@ -35,8 +36,8 @@ export const preflight: StepHandler = {
 }
 
 /**
- * On a resumed run, returns null for an unreachable server so that it does not block the others. Its join step
- * or the network test fails later, and the user can then skip it.
+ * When a setup is resumed, this returns null for an unreachable server, so that the other servers can
+ * continue. The server later fails its join step or the network test, and the user can then skip it.
  */
 async function checkMachine(context: RunContext, machine: MachineSpec): Promise<SwarmMembership | null> {
   const { spec, wasStarted } = context

@@ -1,5 +1,5 @@
-// Recovers quorum after the second manager's join is interrupted. The first manager may still count the second
-// as a Raft member (seen with Docker 20.10), which only forcing a new cluster can fix.
+// Recovers quorum if the second manager was interrupted while joining. The first manager may still count
+// it as a Raft member (seen with Docker 20.10). The only fix is to force a new cluster.
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { startNewCluster, waitForLeadership } from '../../cluster/index.ts'
@@ -13,8 +13,10 @@ import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 const POLL_INTERVAL_MS = 1000
 
 /**
- * Applies only to the second manager of a new swarm. If the first manager still lists the second, or finds
- * no leader within the election timeout, this calls POST /swarm/init with ForceNewCluster, which keeps all data.
+ * Forces a new cluster (POST /swarm/init with ForceNewCluster), which keeps all data. This applies only
+ * while the second manager joins a new swarm. Recovery is needed in either of these cases:
+ * - The first manager still lists the second manager.
+ * - The swarm elects no leader within the election timeout.
  * @returns a suffix for the step's result, or an empty string if no recovery was needed
  */
 export async function recoverPartialJoin(
@@ -43,7 +45,10 @@ export async function recoverPartialJoin(
   return `; ${first.name} lost quorum during the previous attempt and was recovered with --force-new-cluster`
 }
 
-/** Returns null unless `machine` is retrying a manager join and the swarm has exactly one other manager. */
+/**
+ * Returns the swarm's only other manager if `machine` is retrying to join as a manager. Otherwise, returns
+ * null.
+ */
 function findOnlyManager({ spec, isRetry }: RunContext, machine: MachineSpec): MachineSpec | null {
   if (spec.kind !== 'new' || !isRetry || machine.role !== 'manager') return null
   const [first, ...others] = joinedManagers(spec).filter(({ id }) => id !== machine.id)

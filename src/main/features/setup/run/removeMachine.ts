@@ -1,4 +1,4 @@
-// The undo steps, which remove the servers that a run added.
+// The steps that undo a setup by removing the servers that it added.
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import { engineRequest } from '../../../core/docker/engineRequest.ts'
@@ -70,8 +70,9 @@ const service = z.object({ Spec: z.object({ Name: text, Labels: labelMap }) })
 const USAGE_CHECK_TIMEOUT_MS = 10_000
 
 /**
- * Runs before any server is removed. In an existing swarm, it cleans up after the network test. For a new swarm,
- * it throws `engine.conflict` if the swarm is now in use.
+ * Runs before any server is removed. If the swarm existed before the setup, this step cleans up after the
+ * network test. If the setup created the swarm, the step throws `engine.conflict` when the swarm is in
+ * use.
  */
 export const checkSwarmUsage: StepHandler = {
   timeoutMs: 60_000,

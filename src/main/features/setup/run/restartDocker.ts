@@ -65,7 +65,7 @@ export async function repairOverlayNetworking(context: RunContext): Promise<stri
  * Restarts Docker until the server is back in the swarm with working overlay networking.
  * Throws `docker.notRunning` if Docker does not start, `engine.failed` if restarts do not help, and `timeout` if
  * the node does not become ready.
- * @returns false, without changing anything, if stopping Docker is unsafe or its init system is unknown
+ * @returns false if Docker was not restarted, because stopping it is unsafe or the init system is unknown
  */
 export const restartDocker = (context: RunContext, machine: MachineSpec): Promise<boolean> =>
   withoutAutolock(context, () => restartUntilHealthy(context, machine))
@@ -83,7 +83,8 @@ async function restartUntilHealthy(context: RunContext, machine: MachineSpec): P
       if (signal.aborted || !(error instanceof AppError)) throw error
       return false
     }
-    // Use a separate signal, so that canceling the run or timing out the step cannot leave Docker down or locked.
+    // Use a separate abort signal. Otherwise, a cancellation or a step timeout could leave Docker stopped or
+    // locked.
     const uncancelable = { ...context, signal: AbortSignal.timeout(RESTART_TIMEOUT_MS) }
     const job = new OfflineJob(name, (deadline) => tools.host(id).shell(deadline))
     for await (const { detail } of restart(job, nodeInfo, uncancelable.signal)) context.report(detail)
@@ -101,7 +102,10 @@ async function restartUntilHealthy(context: RunContext, machine: MachineSpec): P
   }
 }
 
-/** Throws `engine.conflict` if a restart would stop standalone containers, or tasks of a swarm that is in use. */
+/**
+ * Throws `engine.conflict` if restarting Docker would stop standalone containers. Also throws if it would
+ * stop tasks in a swarm that is in use.
+ */
 async function inspectForRestart(
   { tools, signal, mayStopTasks }: RunContext,
   { id, name }: MachineSpec,

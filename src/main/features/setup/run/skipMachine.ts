@@ -47,8 +47,9 @@ export async function readNodeId(context: RunContext, machine: MachineSpec): Pro
 }
 
 /**
- * Removes the server's node entries. If it was the second manager and quorum is lost, the first manager forces
- * a new cluster. Throws `swarm.quorumAtRisk` if a manager cannot be removed.
+ * Removes the server from the swarm's node list. If the second manager has left the swarm without quorum,
+ * this forces a new cluster on the first manager. Throws `swarm.quorumAtRisk` if a manager cannot be
+ * removed.
  * @param nodeId null if unknown
  */
 async function removeFromSwarm(

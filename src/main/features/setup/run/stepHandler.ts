@@ -24,7 +24,10 @@ export interface RunTools {
   host(machineId: string): Host
   /** Records that a fix was applied, and reconnects so that changes to the user's groups take effect. */
   markRepaired(repair: Repair): void
-  /** The connected manager of the existing swarm. Throws transport errors and `connection.*`. */
+  /**
+   * Returns the Docker client for the connected manager of the existing swarm. Throws transport errors and
+   * `connection.*`.
+   */
   connectedEngine(signal: AbortSignal): Promise<Engine>
   /** Connects to an existing node. Throws `nodeLink.*` and `ssh.*`. */
   memberHost(nodeId: string, signal: AbortSignal): Promise<Host>
@@ -80,7 +83,10 @@ export interface RunState extends Omit<RunContext, 'machineId' | 'isRetry' | 'si
   readonly markStarted: (machineId: string) => void
 }
 
-/** A lost connection is retried once. The retry first checks whether the step already finished. */
+/**
+ * A step is retried once after a lost connection. The retry first checks whether the step already
+ * finished.
+ */
 const MAX_CONNECTION_ATTEMPTS = 2
 const RETRY_DELAY_MS = 1000
 
@@ -128,7 +134,10 @@ export function toStep(
   }
 }
 
-/** Retries after a lost connection, and for a limited time while the swarm has no leader. */
+/**
+ * Retries the step after a lost connection. Also retries it for a limited time while the swarm has no
+ * leader.
+ */
 async function runWithRetry(context: RunContext, handler: StepHandler): Promise<string> {
   let attempts = 1
   let leaderDeadline: number | null = null
@@ -155,8 +164,9 @@ async function runWithRetry(context: RunContext, handler: StepHandler): Promise<
 }
 
 /**
- * A retried join waits longer for a leader, because a partially joined manager already counts toward quorum. After a partition,
- * managers took between 45 s and two minutes to reconnect (seen with Docker 20.10).
+ * When a join is retried, wait longer for a leader, because a partially joined manager already counts
+ * toward quorum. With Docker 20.10, managers took 45 to 120 seconds to reconnect after a network
+ * partition.
  */
 const leaderTimeoutMs = ({ tools, isRetry }: RunContext): number =>
   isRetry ? 3 * tools.electionMs : tools.electionMs

@@ -1,4 +1,5 @@
-// Determines whether a server is in this run's swarm, so that it is never removed from a different one.
+// Checks whether a server is in the swarm that the setup creates or extends. The setup must never remove a
+// server from any other swarm.
 import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { engineRequest } from '../../../core/docker/engineRequest.ts'
@@ -8,7 +9,10 @@ import { setupLabel } from '../plan.ts'
 import type { RunSpec } from '../setupDocument.ts'
 import { listNodesWithRetry } from './nodeOperations.ts'
 
-/** A manager is matched by swarm ID or setup label. Any other node is matched by its node ID or the managers that it lists. */
+/**
+ * For a manager, this compares the swarm ID or the setup label. For any other node, it compares the node
+ * ID or the node's list of managers.
+ */
 export function isInTargetSwarm(membership: SwarmMembership, spec: RunSpec): boolean {
   if (membership.state === 'inactive') return false
   if (membership.swarmId !== null) {
@@ -21,8 +25,9 @@ export function isInTargetSwarm(membership: SwarmMembership, spec: RunSpec): boo
 }
 
 /**
- * Whether it is safe to force the server to leave: it has fully or partially joined this setup's swarm, or its
- * pending join has no node ID or managers yet.
+ * Returns true if it is safe to force the server to leave its swarm. This is safe in two cases:
+ * - The server has fully or partially joined the target swarm.
+ * - The server is still joining and has no node ID or managers yet.
  */
 export function canForceLeave(membership: SwarmMembership, spec: RunSpec): boolean {
   if (isInTargetSwarm(membership, spec)) return true
@@ -35,9 +40,9 @@ export function canForceLeave(membership: SwarmMembership, spec: RunSpec): boole
 }
 
 /**
- * Detects an empty, unlabeled, single-node swarm. Docker applies labels and settings shortly after creating a
- * swarm, so a power loss in between leaves this state. Callers treat the swarm as their own if the setup
- * already sent an init request to the server.
+ * Detects an empty, unlabeled, single-node swarm. Docker applies labels and settings shortly after it
+ * creates a swarm, so a power loss in between leaves this state. If the setup already sent an init request
+ * to the server, callers assume that the setup created this swarm.
  */
 export async function isPartiallyCreated(
   engine: Engine,
@@ -79,7 +84,10 @@ export function otherSwarmError(name: string, membership: SwarmMembership): AppE
   })
 }
 
-/** Throws `swarm.locked`. A locked daemon does not report its swarm, so it is unsafe to join or remove it. */
+/**
+ * Throws `swarm.locked` if the daemon is locked. A locked daemon does not report which swarm it is in, so
+ * the server cannot be safely added or removed.
+ */
 export function assertUnlocked(name: string, membership: SwarmMembership): void {
   if (membership.state !== 'locked') return
   throw new AppError('swarm.locked', `${name} is in a swarm and has been locked since Docker started.`, {

@@ -176,9 +176,9 @@ function createReadinessCheck(
 }
 
 /**
- * Finds servers with no overlay connectivity in either direction, excluding the first manager. This happens if
- * a daemon joins before it learns of any other node: libnetwork joins the gossip cluster only once, with the
- * managers known at that time. A restart fixes it.
+ * Finds servers that can neither send nor receive overlay traffic. The first manager is never included.
+ * A daemon becomes isolated if it joins before it knows any other node, because libnetwork joins the
+ * gossip cluster only once. Restarting Docker fixes this.
  */
 export function findIsolatedMachines(
   pairs: readonly OverlayPair[],
@@ -194,8 +194,8 @@ export function findIsolatedMachines(
 }
 
 /**
- * A join that is interrupted before the certificate is issued leaves an unnamed node that never becomes
- * ready.
+ * If a join is interrupted before the node certificate is issued, the swarm keeps an unnamed node that
+ * never becomes ready.
  */
 function findOrphanedNodes(nodes: readonly SwarmNode[], ours: ReadonlySet<string>): readonly SwarmNode[] {
   return nodes.filter(

@@ -19,7 +19,10 @@ export interface RepositoryStack {
   readonly paths: readonly string[]
 }
 
-/** `use` runs while the clone exists. Errors: `git.*`, and `input.invalid` if the location holds no stack. */
+/**
+ * Clones the repository and calls `use` before the clone is deleted.
+ * Errors: `git.*`, or `input.invalid` if there is no stack at the location.
+ */
 export function withRepositoryStack<T>(
   { url, ref, path }: GitLocation,
   deps: GitDeps,

@@ -96,7 +96,8 @@ const overridesOf = (main: string): string[] =>
     : []
 
 /**
- * Returns the first standard file name and its override file, or else the only YAML file.
+ * Returns the first Compose file with a standard name, plus its override file. If there is none, it falls
+ * back to the folder's only YAML file.
  * @param root the root of the clone, or null for a local folder
  */
 async function findComposeFiles(folder: string, root: string | null): Promise<string[]> {
@@ -185,9 +186,10 @@ class StackFileReader {
   }
 
   /**
-   * Skips a file that is missing or outside the root, because the Compose loader reports it later. Throws for a
-   * Compose file outside the root, because the loader could not report everything that depends on that file.
-   * With the `mount` role, the path may be a folder and is skipped if it is too large.
+   * Skips a file that is missing or outside the root folder, because the Compose loader reports it later.
+   * A Compose file outside the root throws instead, because the loader could not report everything that
+   * depends on it.
+   * If `role` is `mount`, the path may be a folder. A mount that is too large is skipped.
    */
   async readOptional(path: string, role: 'compose' | 'file' | 'mount'): Promise<void> {
     this.#signal.throwIfAborted()

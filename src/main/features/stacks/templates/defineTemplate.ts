@@ -36,15 +36,19 @@ export interface TemplateDefinition {
   /** Hides an unverified template from the list. Deployed stacks and `test:templates` can still use it. */
   readonly isHidden?: boolean
   readonly firstVisit: FirstVisit
-  /** Replaces the `firstVisit` note if a form value or an old template version leaves the app open to anyone. */
+  /**
+   * A warning that replaces the `firstVisit` note if anyone can access the app. A form value or an old
+   * template version can cause this.
+   */
   readonly openIf?: { readonly applies: (origin: Origin) => boolean; readonly note: string }
   readonly asks?: ReadonlyArray<z.input<typeof templateField>>
   /** Generators by variable or secret name; see `generateValue`. The default is a 32-character password. */
   readonly generated?: Readonly<Record<string, string>>
   /**
    * The Compose file. It can use form fields and generated values as `$NAME`, and the site's address as
-   * `$SITE_URL`, `$SITE_HOST` and `$SITE_PROTOCOL`. If a secret's file is not in `files`, its value comes from
-   * the form field of the same name, or else is a generated password.
+   * `$SITE_URL`, `$SITE_HOST` and `$SITE_PROTOCOL`.
+   * If a secret's file is not in `files`, the secret uses the form field with the same name. If there is no
+   * such field, a password is generated.
    */
   readonly compose: string
   readonly files?: Readonly<Record<string, string>>

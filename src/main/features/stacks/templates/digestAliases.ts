@@ -1,6 +1,6 @@
 /**
- * Maps the hash of a reworded template to its previous hash, so that deployed stacks do not report an update.
- * Any further change to the template produces a hash that is not listed here.
+ * Rewording a template changes its hash, which would mark deployed stacks as outdated. This map translates
+ * the new hash to the previous one. Any later change produces an unlisted hash and counts as an update.
  */
 export const DIGEST_ALIASES: ReadonlyMap<string, string> = new Map([
   ['a41d15dc836a058a', '8f59b19914d57499'], // actual

@@ -158,7 +158,8 @@ export function parseDokployTemplate(folder: DokployFolder, catalog: string): Te
       const context = { domain: host, freePort, values }
       /**
        * Expands variables in a single pass, so that a dollar sign in user input is never expanded.
-       * @param envSoFar the `.env` variables defined so far. Pass it for `.env` lines, where `$NAME` and `$$` also expand.
+       * @param envSoFar the `.env` variables defined so far. Pass this when expanding a `.env` line, so that
+       * `$NAME` and `$$` are expanded too.
        */
       const interpolate = (text: string, envSoFar?: ReadonlyMap<string, string>): string => {
         const pattern = envSoFar === undefined ? /\$\{[^}]+\}/g : /\$(?:\{[^}]+\}|\w+|\$)/g
@@ -229,7 +230,10 @@ export function parseDokployTemplate(folder: DokployFolder, catalog: string): Te
   }
 }
 
-/** Dokploy writes these values to `.env`, where Compose fills in `${NAME:-default}`. */
+/**
+ * Replaces `${NAME:-default}` with its default. Dokploy writes these values to `.env` and relies on
+ * Compose to do this.
+ */
 const withDefaults = (text: string): string => text.replaceAll(/\$\{\w+:?-([^${}]*)\}/g, '$1')
 
 /** Compose expands variables inside double quotes, so dollar signs are doubled. */
@@ -273,8 +277,8 @@ function fieldOf(name: string, text: string): TemplateField | null {
 }
 
 /**
- * Removes entries such as `ports: [3000]`, which only declare a port in Dokploy but would publish a random port
- * in Swarm. Also points mounts at `./files`, and removes Dokploy's proxy network.
+ * Removes entries such as `ports: [3000]`. Dokploy uses them only to declare a port, but Swarm would
+ * publish a random port. Also rewrites mount paths to `./files` and removes Dokploy's proxy network.
  */
 function adaptDokployCompose(compose: string): string {
   const document = parseDocument(compose.replaceAll('../files/', './files/'))

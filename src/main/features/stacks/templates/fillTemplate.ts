@@ -1,5 +1,5 @@
-// Turns a template and form values into stack files, with volumes pinned to the chosen node and the site
-// exposed on a domain or a port.
+// Turns a template and form values into stack files. Services with volumes are pinned to the chosen node.
+// The website is exposed on a domain or a port.
 import { isMap, isScalar, isSeq, parseDocument, Scalar, type Document } from 'yaml'
 import { noAddress, routeLabels, type Proxy } from '../../../core/proxy/proxy.ts'
 import { routerLabelPrefix } from '../../../../shared/apps/appAddress.ts'

@@ -3,7 +3,10 @@ import { parse, TomlError } from 'smol-toml'
 
 const MAX_ESCAPE_FIXES = 200
 
-/** Treats unknown escapes as literal text, and allows `mounts = []` before `[[config.mounts]]`. Otherwise strict. */
+/**
+ * Accepts two kinds of invalid TOML. Unknown escapes are read as literal text, and `mounts = []` may
+ * precede `[[config.mounts]]`.
+ */
 export function parseLenientToml(text: string): unknown {
   const lines = text
     .replaceAll(/^(\w+) *= *\[\] *$/gm, (line, key: string) =>

@@ -17,7 +17,10 @@ const container = z.object({
   labels: z.array(z.object({ name: z.string(), value: z.coerce.string() })).nullish(),
 })
 
-/** These paths exist on every node. Other bind mounts become volumes, because Swarm does not create folders. */
+/**
+ * System paths exist on every node, so they can stay bind mounts. Other bind mounts become volumes,
+ * because Swarm does not create missing folders.
+ */
 const isSystemPath = (path: string): boolean =>
   /^\/(?:$|(?:dev|proc|sys|run|lib|var\/(?:run|log|lib\/docker))(?:\/|$)|etc\/(?:localtime|timezone)$)/.test(
     path,
@@ -36,7 +39,7 @@ export function containerToCompose(
   const fields = new Map<string, TemplateField>()
   const ports = (lists.ports ?? []).map((text) => {
     const [, published, target, protocol = ''] = /^(?:(\d*):)?(\d+)(\/\w+)?$/.exec(text.trim()) ?? []
-    // Pass ranges and other forms through. Stack validation reports any that are invalid.
+    // Leave port ranges and other formats unchanged. Stack validation reports them if they are invalid.
     if (target === undefined) return text
     const name = `PUBLISHED_${target}`
     const value = published || String(Number(target) < 1024 ? 8000 + Number(target) : target)

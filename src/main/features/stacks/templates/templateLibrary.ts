@@ -1,4 +1,5 @@
-// Looks up built-in and catalog templates, and the cluster details needed to fill them in.
+// Looks up built-in templates and catalog templates. Also reads the cluster details needed to fill in a
+// template.
 import { findProxy } from '../../../core/proxy/findProxy.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { StackFirstVisit } from '../../../../shared/model/template.ts'

@@ -14,8 +14,9 @@ export const isNewer = ({ entry, digest }: Template, created: Origin): boolean =
   digest !== created.digest && byName(entry.version, created.version) >= 0
 
 /**
- * Keeps passwords and variables. The Compose file is merged, and the template wins conflicts. Other edited files
- * are kept unchanged. Throws the same errors as `fillTemplate`.
+ * Upgrades the stack's files and keeps its passwords and variables. The user's edits to the Compose file
+ * are merged, and the template wins any conflict. Other edited files stay unchanged. Throws the same
+ * errors as `fillTemplate`.
  * @param deployedSource the source of the last deploy
  */
 export async function upgradeTemplate(

@@ -1,4 +1,5 @@
-// Lists the files of a volume. Paths hold one character per byte (Latin-1), because file names need not be UTF-8.
+// Lists the files in a volume. Paths are decoded as Latin-1 (one character per byte), because file names
+// may not be valid UTF-8.
 import { posix } from 'node:path'
 import { AppError } from '../../../../shared/errors.ts'
 
@@ -15,7 +16,10 @@ export interface FileEntry {
   readonly ctime: number
   readonly inode: string
   readonly device: string
-  /** For a hard link, the first path with the same inode. Null for that first path. */
+  /**
+   * If this file is a hard link to a file earlier in the list, this is the path of that file. Otherwise, it
+   * is null.
+   */
   readonly linkTo: string | null
 }
 export type FileList = ReadonlyMap<string, FileEntry>
@@ -23,7 +27,10 @@ export type FileList = ReadonlyMap<string, FileEntry>
 const MAX_FILES = 1_000_000
 const KINDS: Readonly<Record<number, FileEntry['kind']>> = { 4: 'folder', 8: 'file', 10: 'symlink' }
 
-/** Records end with two slashes, which no path contains. Sockets cannot be copied. */
+/**
+ * Each record ends with two slashes, which never occur in a path. Sockets are excluded, because they
+ * cannot be copied.
+ */
 export const LIST_SCRIPT = `find . ! -type s -exec stat -c '%f %u:%g %s %Y %Z %d:%i %t:%T %n//' {} +`
 
 export function parseFileList(output: string): FileList {
@@ -70,6 +77,9 @@ export const hasSameAttributes = (a: FileEntry, b: FileEntry | undefined): boole
   a.device === b.device &&
   a.linkTo === b.linkTo
 
-/** Compares two listings of one file. Every write updates the ctime, and programs cannot reset it. */
+/**
+ * Returns true if a file did not change between two listings. This relies on the ctime, which every write
+ * updates and programs cannot reset.
+ */
 export const isUntouched = (a: FileEntry, b: FileEntry | undefined): boolean =>
   a.ctime === b?.ctime && a.mtime === b.mtime && a.inode === b.inode && hasSameAttributes(a, b)

@@ -1,5 +1,5 @@
-// Ends a move from any phase, after success, failure, cancellation or a crash. A committed move is completed,
-// and any other move is reverted.
+// Finishes moving a service to another node, after success, failure, cancellation or a crash. If the move
+// reached the `committed` phase, it is completed. Otherwise, it is reverted.
 import { AppError } from '../../../../shared/errors.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import type { StepTools } from '../../../core/actions/acceptedAction.ts'
@@ -81,7 +81,8 @@ async function* readSpecs({ record }: Move, tools: StepTools, signal: AbortSigna
 
 /**
  * Restores the replica count, without waiting for the tasks.
- * @param isKnownStopped saves a request during the downtime
+ * @param isKnownStopped true if the service is known to be stopped. This skips a request and shortens the
+ * downtime.
  */
 export async function* startService(
   move: Move,
@@ -146,7 +147,7 @@ async function* updateReferences(
   }
 }
 
-/** If a node is unreachable, the journal entry stays, so that the cleanup is repeated later. */
+/** If a node is unreachable, the journal entry is kept, so that the cleanup is retried later. */
 async function cleanUp(move: Move): Promise<void> {
   const results = await Promise.allSettled([cleanUpNode(move, 'source'), cleanUpTarget(move)])
   if (results.every(({ status }) => status === 'fulfilled')) move.tools.moves.save(move.operationId, null)

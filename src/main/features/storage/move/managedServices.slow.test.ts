@@ -1,4 +1,5 @@
-// Later changes to a moved app or database, tested through the whole app on the demo swarm.
+// Tests changing an app or database after it has moved to another node. Runs the whole app on the demo
+// swarm.
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import type { ActionInput } from '../../../../shared/actions/index.ts'
 import { startFastClock } from '../../../../testing/fastClock.ts'

@@ -1,4 +1,5 @@
-// The effects of a move on stack files, rules and backups, tested through the whole app on the demo swarm.
+// Tests how moving a service affects stack files, automation rules and backups. Runs the whole app on the
+// demo swarm.
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import { startFastClock } from '../../../../testing/fastClock.ts'
 import { connectTestApp, type LabApp } from '../../../../testing/lab/labApp.ts'

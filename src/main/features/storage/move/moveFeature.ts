@@ -1,4 +1,5 @@
-// Provides `service.move`, and finishes the moves that a crash or an unreachable node left in the journal.
+// Provides the `service.move` action. Also finishes moves that were interrupted by a crash or an
+// unreachable node.
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { bindTools, defineAction } from '../../../core/actions/defineAction.ts'
 import { runToEnd } from '../../../core/actions/steps.ts'
@@ -25,7 +26,7 @@ export const moveActions = {
 }
 
 interface MoveFeatureDeps {
-  /** Must not retry credentials that a node has rejected, because the recovery repeats. */
+  /** Recovery runs repeatedly, so these tools must not retry credentials that a node has rejected. */
   readonly tools: GetTools
   /** The journal of operations. */
   readonly journal: {

@@ -1,4 +1,5 @@
-// Finds the services and volumes that move together, and refuses a move that would leave data behind.
+// Finds the services and volumes that must move to another node together. Rejects a move that would leave
+// data behind.
 import { randomBytes } from 'node:crypto'
 import type { ActionOf } from '../../../../shared/actions/index.ts'
 import { imageLabelPrefix } from '../../../../shared/apps/appRecord.ts'
@@ -40,7 +41,10 @@ const refuse = (message: string, hint: string): AppError => new AppError('engine
 const nodeError = (message: string): AppError =>
   new AppError('input.invalid', message, { field: 'node', hint: 'Choose another node.' })
 
-/** An app without a registry requires a node label that marks the nodes with its image. */
+/**
+ * If an app's image is not in a registry, a node label marks the nodes that have the image. This detects
+ * the constraint on that label.
+ */
 export const isImageConstraint = (constraint: string): boolean =>
   constraint.startsWith(`node.labels.${imageLabelPrefix}`)
 
@@ -258,7 +262,10 @@ async function needsCopy(
   )
 }
 
-/** Keeps the name if the target has no such volume. Otherwise, returns `data-2`, `data-3` and so on. */
+/**
+ * Returns the volume's current name if it is free on the target node. Otherwise, adds a number, as in
+ * `data-2` or `data-3`.
+ */
 async function findFreeName(
   engine: Engine,
   volume: string,

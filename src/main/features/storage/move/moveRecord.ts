@@ -1,4 +1,5 @@
-// The journal entry of a move. It contains no service specs, because they can hold secrets.
+// The journal entry for moving services to another node. It omits service specs, because they can contain
+// secrets.
 import { z } from 'zod'
 import { readAppRecord, toAppRecordLabel } from '../../../../shared/apps/appRecord.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
@@ -17,8 +18,10 @@ export const moveRecord = z.object({
   /** Identifies the helper containers and new volumes of this move. */
   id: z.string(),
   /**
-   * `copying`: the specs point to the source. `switching`: the services are stopped, and their specs may point to
-   * either node. `committed`: the target may have newer data. `settled`: only the cleanup remains.
+   * `copying`: The services are still assigned to the source node.
+   * `switching`: The services are stopped. Each may be assigned to either node.
+   * `committed`: The target node may have newer data than the source node.
+   * `settled`: Only the cleanup remains.
    */
   phase: z.enum(['copying', 'switching', 'committed', 'settled']),
   /** True if a service may have written to the new volumes. */
@@ -48,7 +51,10 @@ export function holdsPin(entry: unknown, serviceId: string): boolean {
   return record.phase !== 'settled' || record.hasAbandonedCopy === true
 }
 
-/** Copies the image of an app without a registry, and labels the nodes that receive the image. */
+/**
+ * Copies an app's image to other nodes if it is not in a registry. Labels each node that receives the
+ * image.
+ */
 export type CopyAppImage = (
   options: { image: string; from: SwarmNode; nodes: readonly SwarmNode[]; label: string },
   tools: ActionTools,

@@ -1,4 +1,5 @@
-// Prepares both nodes while the services still run: images, new volumes, helper containers and the free space check.
+// Prepares the source and target nodes while the services are still running. It provides the images,
+// creates the volumes and helper containers, and checks the free disk space.
 import { AppError } from '../../../../shared/errors.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
@@ -19,7 +20,10 @@ const FALLBACK_IMAGE = 'busybox:stable'
 const SPACE_FACTOR = 1.05
 const MAX_VOLUME_BYTES = 2 * 2 ** 40
 
-/** Puts the services' images on the target, so that no pull adds to the downtime. */
+/**
+ * Puts the services' images on the target node in advance, so that pulling them does not add to the
+ * downtime.
+ */
 export async function provideImages(
   move: Move,
   { services, nodes }: MovePlan,
@@ -36,7 +40,8 @@ export async function provideImages(
     )
     const constraint = moved.constraints.target.find(isImageConstraint)
     if (constraint === undefined) {
-      // Swarm may have registry credentials that Swarmdeck lacks. If not, the start fails and the move is reverted.
+      // Swarm may still be able to pull the image with credentials that Swarmdeck lacks. If it cannot, the
+      // service fails to start and the move is reverted.
       if (!isPresent)
         await pullImage(target, image, move.tools.logins, signal).catch(() => signal.throwIfAborted())
       continue

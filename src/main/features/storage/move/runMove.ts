@@ -173,7 +173,10 @@ const copyPass = (
     }
   })
 
-/** The replica journal must not restart the services after a crash, because their specs may point to different nodes. */
+/**
+ * During the switch, the services may be assigned to different nodes. The crash recovery that restores
+ * replica counts must therefore not restart them.
+ */
 function beginSwitch(move: Move): void {
   move.save({ phase: 'switching', keepsCopies: false })
   suspendRecovery([...move.stopped], move.tools.replicaJournal)

@@ -1,4 +1,4 @@
-// Stops the services of a move, and points them to one of its two nodes.
+// Stops the services that are being moved, and assigns them to the source node or the target node.
 import { AppError } from '../../../../shared/errors.ts'
 import type { StepTools } from '../../../core/actions/acceptedAction.ts'
 import { retryRequest, runToEnd, type StepProgress } from '../../../core/actions/steps.ts'
@@ -13,7 +13,7 @@ import { listVolumeContainers } from '../volumeApi.ts'
 import { isImageConstraint } from './movePlan.ts'
 import { placeSpec, type Move, type MovedService, type Side } from './moveRecord.ts'
 
-/** Short, because the wait adds to the downtime. */
+/** The interval is short, because the services are down while Swarmdeck polls. */
 const POLL_INTERVAL_MS = 20
 const STARTING_STATES = new Set(['new', 'pending', 'assigned', 'accepted', 'preparing', 'ready', 'starting'])
 
@@ -56,7 +56,10 @@ export async function* stopServices(move: Move, side: Side, tools: StepTools, si
   })
 }
 
-/** A crashing service can be between two containers, and its next task can still start after the stop request. */
+/**
+ * A service in a crash loop may briefly have no container. Its next task can still start after the request
+ * to stop the service.
+ */
 async function* hasStartingTask(
   { record }: Move,
   side: Side,
@@ -87,8 +90,8 @@ export const isOnTarget = (spec: RawSpec, { constraints }: MovedService): boolea
   constraints.target.every((each) => isImageConstraint(each) || specFacts(spec).constraints.includes(each))
 
 /**
- * Changes the spec of a stopped service. Starting it is a second update, so that Swarm's rollback to the previous
- * spec cannot return the service to its old data.
+ * Changes the spec of a stopped service. A separate update starts the service. A Swarm rollback reverts
+ * only that last update, so it cannot switch the service back to its old data.
  */
 export async function* switchService(
   move: Move,

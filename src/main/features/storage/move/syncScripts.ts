@@ -54,7 +54,10 @@ export const prepareScript = (obsolete: readonly FileEntry[], changed: readonly 
     ),
   ].join('\n')
 
-/** Each script writes one archive. BusyBox tar gives up if a file shrinks, so recently changed files go last. */
+/**
+ * Returns one script per tar archive. Recently changed files come last, because BusyBox tar aborts if a
+ * file shrinks while it is being read.
+ */
 export const packScripts = (files: readonly FileEntry[]): string[] =>
   toCommands(
     'tar -cf - --numeric-owner --no-recursion $literal',
@@ -96,7 +99,10 @@ export const writeBlocksScript = (selection: BlockSelection): string =>
     ])
     .join('\n')
 
-/** Creates hard links, and sets owners, modes and times. The mode follows the owner, because chown clears setuid. */
+/**
+ * Creates hard links and sets owners, modes and times. chmod runs after chown, because chown clears the
+ * setuid bit.
+ */
 export const attributesScript = (files: readonly FileEntry[]): string =>
   [
     ...files.flatMap(({ path, linkTo }) => (linkTo === null ? [] : `ln ${quote(linkTo)} ${quote(path)}`)),

@@ -18,7 +18,10 @@ export interface Script {
   /** One character per byte. */
   readonly text: string
   readonly input?: AsyncIterable<Uint8Array>
-  /** If true, errors are expected, because the service still changes its files. A full disk is always an error. */
+  /**
+   * True if the service is still changing its files. Script errors are then tolerated, except for a full
+   * disk.
+   */
   readonly isLive?: boolean
 }
 
@@ -34,7 +37,10 @@ export interface VolumeShell {
   ): AsyncGenerator<Buffer, { readonly code: number | null; readonly stderr: string }>
 }
 
-/** The script precedes the data on stdin, because Docker's arguments are limited in size and must be UTF-8. */
+/**
+ * Reads the script from stdin, ahead of the data. The script cannot be an argument, because Docker limits
+ * argument size and requires UTF-8.
+ */
 const LOADER =
   'export LC_ALL=C TZ=UTC; read -r size && script=$(dd bs="$size" count=1 iflag=fullblock status=none) && eval "$script"'
 const toCommand = (name: string): string[] => ['sh', '-c', LOADER, `swarmdeck-move-${name}`]
@@ -93,7 +99,8 @@ export async function runScript(shell: VolumeShell, script: Script, signal: Abor
 }
 
 /**
- * Starts a process for each script name ahead of time, because `docker exec` takes longer than most scripts.
+ * Starts a process for each named script in advance, because starting `docker exec` takes longer than
+ * running most scripts.
  * A process does nothing until it receives its script. Unused processes exit with the helper container.
  */
 export function prestartScripts(shell: VolumeShell, names: readonly string[]): VolumeShell {

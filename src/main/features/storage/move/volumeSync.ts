@@ -35,7 +35,7 @@ import { prestartScripts, runScript, streamScript, type VolumeShell } from './vo
 const TIMESTAMP_RESOLUTION_MS = 1100
 
 export interface PassOptions {
-  /** True while the service runs. Files that change during the pass are then left to the next pass. */
+  /** True if the service is still running. A file that changes during this pass is copied in the next pass. */
   readonly isLive: boolean
   readonly signal: AbortSignal
   readonly onBytes?: (bytes: number) => void
@@ -45,7 +45,10 @@ export class VolumeSync {
   #source: VolumeShell
   #target: VolumeShell
   readonly #zeroHash = hash('md5', Buffer.alloc(BLOCK_BYTES))
-  /** The source files whose copies are verified, as they were listed before they were read. */
+  /**
+   * The source files that have been copied and verified. Each entry has the file's metadata from before the
+   * copy.
+   */
   #verified: FileList = new Map()
   #targetFiles: FileList = new Map()
   /** The block checksums of the large files on the target, by path. */
@@ -63,13 +66,16 @@ export class VolumeSync {
     this.#target = prestartScripts(this.#target, ['prepare', 'write', 'hash', 'list'])
   }
 
-  /** Unless the pass is live, it throws if the target is not an exact copy afterward. Do not continue after an error. */
+  /**
+   * Copies the changes since the previous pass. If `isLive` is false, it throws unless the target ends up
+   * identical to the source. Do not run another pass after an error.
+   */
   async runPass(options: PassOptions): Promise<void> {
     const { isLive, signal } = options
     const files = await listFiles(this.#source, options)
     if (isLive) {
-      // Every write after this point must produce a new ctime. That requires a new second, and clean pages,
-      // because a write to a memory-mapped page updates the ctime only if the page is clean.
+      // Every later write must change the file's ctime, so wait for the next second to begin. Dirty pages must
+      // also be flushed, because a write to a memory-mapped page updates the ctime only if the page is clean.
       await pause(TIMESTAMP_RESOLUTION_MS, signal)
       await runScript(this.#source, { name: 'flush', text: FLUSH_SCRIPT }, signal)
     }
@@ -103,7 +109,10 @@ export class VolumeSync {
     if (!isLive) this.#assertComplete(filesAfter)
   }
 
-  /** Whether the target's files differ from the source's after the last pass. Nothing may be writing to either. */
+  /**
+   * Returns true if the target volume differs from the source volume after the last pass. Call this only
+   * while nothing writes to either volume.
+   */
   async hasTargetChanged(signal: AbortSignal): Promise<boolean> {
     const options = { isLive: false, signal }
     const before = this.#targetFiles
@@ -193,7 +202,8 @@ export class VolumeSync {
         yield chunk
       }
     }
-    // An archive of changing files can be incomplete, but writing blocks must always succeed.
+    // Tolerate errors only when unpacking, because an archive of changing files can be incomplete. Writing the
+    // blocks of a large file must always succeed.
     const script = { name: 'write', text: write, input: count(), isLive: isLive && write === UNPACK_SCRIPT }
     await runScript(this.#target, script, signal)
   }

@@ -6,7 +6,10 @@ import { engineRequest } from '../../../core/docker/engineRequest.ts'
 import { requestStream } from '../../../core/docker/readRequests.ts'
 import { list, parseList, parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
 
-/** Set to the test's ID on its services, containers and volumes, so that leftovers can be found after a crash. */
+/**
+ * The label on the services, containers and volumes of a share test. Its value is the test's ID, so
+ * leftovers can be found after a crash.
+ */
 export const testLabel = 'swarmdeck.share-test'
 
 const created = z.object({ ID: z.string() })
@@ -216,8 +219,9 @@ const volumeRecord = z.object({ Name: z.string(), CreatedAt: z.string().nullish(
 const volumesRecord = z.object({ Volumes: list(z.unknown()) })
 
 /**
- * Removes this test's containers and volumes from a node, and leftovers of other tests older than `olderThanMs`.
- * @returns how many objects of this test were found, whether or not they were removed. Zero means clean.
+ * Removes this test's containers and volumes from a node. Also removes those of other tests if they are
+ * older than `olderThanMs`.
+ * @returns the number of objects found for this test, including any that could not be removed
  */
 export async function removeLeftovers(
   engine: Engine,

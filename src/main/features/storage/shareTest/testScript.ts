@@ -18,7 +18,10 @@ export function portOf(share: Share): number | null {
   return share.kind === 'nfs' ? 2049 : 445
 }
 
-/** Prints `port open` or nc's error. Runs in the host network, because the mount does too. */
+/**
+ * Prints `port open` or the error from nc. The script runs in the host network, because Docker mounts
+ * shares from there.
+ */
 export const portScript = (server: string, port: number): string =>
   [
     'command -v nc >/dev/null || { echo "port unknown no nc"; exit 0; }',

@@ -1,4 +1,5 @@
-// Tests a share on every active node: first the server's port, then mounting, writing and reading.
+// Tests a network share on every active node. It checks the server's port, then mounts the share and
+// writes and reads a file.
 // Always cleans up, and reports anything that it could not remove.
 import { randomBytes } from 'node:crypto'
 import { AppError } from '../../../../shared/errors.ts'
@@ -325,7 +326,8 @@ const MAX_ATTEMPTS = 14
 
 /**
  * Removes a test's containers and volumes from each node, retrying while containers shut down.
- * @param cleanChecks how many consecutive checks must find nothing, since a canceled test can still start a container
+ * @param cleanChecks how many consecutive checks must find no leftovers. A canceled test can still start a
+ * container after a check.
  * @returns one sentence, without the final period, for each node that has leftovers
  */
 async function removeFromNodes(

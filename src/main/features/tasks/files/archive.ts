@@ -125,7 +125,10 @@ export async function listArchive(
   }
 }
 
-/** Symlinks beyond this limit are assumed to point to files, as they usually do in folders such as /bin. */
+/**
+ * The maximum number of symlinks to resolve. The rest are assumed to point to files, as they usually do in
+ * folders such as /bin.
+ */
 const MAX_RESOLVED_LINKS = 200
 const LINK_CONCURRENCY = 5
 

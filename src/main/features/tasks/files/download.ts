@@ -10,7 +10,10 @@ export type Download =
   | { readonly kind: 'begin'; readonly name: string; readonly bytes: number | null }
   | { readonly kind: 'piece'; readonly base64: string }
 
-/** 256 KiB after base64 encoding. A multiple of three, so only the last chunk has padding. */
+/**
+ * A chunk is 256 KiB after base64 encoding. The size is a multiple of three, so only the last chunk has
+ * padding.
+ */
 const CHUNK_BYTES = 192 * 1024
 
 /** Errors: `engine.notFound`, `input.invalid` if the download is too large. */

@@ -195,8 +195,8 @@ function* entriesOf(
   for (const { name, bytes } of files) {
     const top = firstSegmentOf(name)
     const path = `${tempNames.get(top) ?? top}${name.slice(top.length)}`
-    // Direct writes omit folder entries, which would reset the permissions of existing folders. Missing
-    // folders are created anyway.
+    // When uploading without temporary names, omit folders from the archive, because they would reset the
+    // permissions of existing folders. Docker still creates any missing folders.
     const segments = tempPrefix === null ? [] : path.split('/').slice(0, -1)
     for (const index of segments.keys()) {
       const folder = segments.slice(0, index + 1).join('/')
@@ -246,7 +246,10 @@ async function putArchive(
   }
 }
 
-/** Uploads an empty test file to detect tmpfs folders, where Docker's uploads are invisible to the container. */
+/**
+ * Uploads an empty test file to detect a tmpfs folder. The container cannot see files that Docker uploads
+ * to such a folder.
+ */
 async function assertUploadVisible(
   container: TaskContainer,
   folder: string,

@@ -1,4 +1,5 @@
-// Apps built from Git repositories. Unlike the actions, these routes use snake_case fields.
+// REST routes for apps that are built from Git repositories. These routes use snake_case fields, unlike
+// the underlying actions.
 import { z } from 'zod'
 import { appName, changeApp, deployApp } from '../../../../shared/actions/apps.ts'
 import { acceptDataLoss } from '../../../../shared/actions/describeAction.ts'

@@ -1,4 +1,5 @@
-// REST describes the trigger of a rule with flat fields, which these handlers convert to the contract's `when`.
+// The REST API describes a rule's trigger with top-level fields. These handlers convert them to the rule's
+// `when` object.
 import { z } from 'zod'
 import { action, type Action } from '../../../../shared/actions/index.ts'
 import { AppError, type ErrorCode } from '../../../../shared/errors.ts'
@@ -138,14 +139,18 @@ function rethrowAtRestField(error: unknown): never {
   throw error instanceof AppError && error.field === 'when.rule' ? atField(error, 'alert') : error
 }
 
-/** Undefined if the body names no trigger. Settings that the body leaves out come from `current`. */
+/**
+ * Returns undefined if the request body has no trigger. Settings that the body omits are taken from
+ * `current`.
+ */
 async function readTrigger(
   { client, signal }: RestRequest,
   body: Trigger,
   current?: AutomationRule['when'],
 ): Promise<AutomationRule['when'] | undefined> {
   const [first, second] = (['schedule', 'alert', 'commits', 'load'] as const).filter((key) => key in body)
-  // For compatibility, a new rule may combine `alert`, `commits` and `schedule`, in that order of precedence.
+  // For backward compatibility, a request that creates a rule may have several triggers. `alert` takes
+  // precedence, then `commits`, then `schedule`.
   if (second !== undefined && (current !== undefined || 'load' in body))
     throw invalid(second, `Specify either ${first} or ${second}, not both.`)
   if (body.alert !== undefined) return { kind: 'alert', rule: body.alert }

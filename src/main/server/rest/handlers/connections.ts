@@ -33,8 +33,9 @@ const expandEndpoint = (body: Json): Json =>
   'endpoint' in body ? { ...body, endpoint: splitAddresses(body['endpoint']) } : body
 
 /**
- * A script cannot confirm a fingerprint later, so the host key is checked before the connection is saved. An unreachable
- * host is still saved, because its key is checked on every connect.
+ * Checks the host key before the connection is saved, because a script cannot confirm a fingerprint later.
+ * If the host is unreachable, the connection is still saved. This is safe because every connection attempt
+ * checks the key.
  */
 async function verifyHostKey(request: RestRequest, draft: ConnectionDraft): Promise<void> {
   if (draft.endpoint.kind !== 'ssh') return

@@ -18,7 +18,7 @@ const pruneBody = z.object({
    * duration such as `24h` to change that age.
    */
   unused: z.union([z.boolean(), z.string()]).default(false),
-  /** Also removes images that no known task has used, or that are not in a registry. */
+  /** If true, also removes images that no known task has used and images that are not in a registry. */
   unknown: z.boolean().default(false),
   dryRun: z.boolean().default(false),
 })
@@ -44,7 +44,8 @@ export const prune: Handler = {
       ...defaultPruneOptions,
       images: unused === false ? 'untagged' : 'unused',
       uncertain: unknown,
-      // Also remove stopped containers, because the task history that Swarm retains would keep old images in use.
+      // Also remove stopped containers. Swarm keeps them as task history, and they prevent their images from
+      // being removed.
       containers: unused !== false,
       buildCache: false,
       networks: false,

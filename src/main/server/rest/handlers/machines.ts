@@ -19,7 +19,7 @@ const address = z
     if (typeof target === 'string') context.addIssue({ code: 'custom', message: target })
   })
 const body = z.object({
-  /** Such as `root@10.0.0.4`. The user and port default to those of the connection. */
+  /** SSH addresses, such as `root@10.0.0.4`. The user and port default to those of the cluster connection. */
   machines: z.array(address).min(1, 'Specify at least one server.').max(200),
   role: z.enum(['worker', 'manager']).default('worker'),
   /** Runs the repairs that `dryRun` lists, such as installing Docker. */

@@ -111,7 +111,10 @@ function readVersion({ version, text, base64, generate }: Json): unknown {
   })
 }
 
-/** Whether a secret driver supplies the value. Throws for a config, or if the request also has a value. */
+/**
+ * Returns true if a secret driver supplies the value. Throws if a driver is set for a config or together
+ * with a value.
+ */
 function hasDriver(kind: ObjectKind, { driver, text, base64, generate }: Json): boolean {
   if (driver === undefined) return false
   if (kind === 'config')
@@ -124,7 +127,10 @@ function hasDriver(kind: ObjectKind, { driver, text, base64, generate }: Json): 
   )
 }
 
-/** Points a validation error at the field that supplied the value: `text`, `base64` or `generate`. */
+/**
+ * Rewrites a validation error to name the request field that supplied the value: `text`, `base64` or
+ * `generate`.
+ */
 function toRestError(body: Json, error: unknown): unknown {
   if (!(error instanceof AppError) || error.field === undefined) return error
   const field = body['base64'] !== undefined ? 'base64' : body['generate'] !== undefined ? 'generate' : 'text'

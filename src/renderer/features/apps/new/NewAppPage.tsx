@@ -51,7 +51,10 @@ interface Draft {
   readonly source: AppSource
   readonly edits: Edits
 }
-/** The last submitted form per cluster and app name, so that a failed deploy can be edited and retried. */
+/**
+ * The last submitted form values, keyed by cluster and app name. They let the user edit and retry a failed
+ * deploy.
+ */
 const drafts = new Map<string, Draft>()
 const emptyDraft: Draft = { source: { url: '', ref: '', path: '' }, edits: {} }
 
@@ -71,7 +74,8 @@ export function NewAppPage() {
   const { plan, isPlanned, planError } = usePlan(found, edits)
   const saveOption = found === null ? null : getSaveDockerfileOption(found, refs, connection.demo)
   const saveDockerfile = saveOption?.disabledReason === null && edits.saveDockerfile === true
-  // If an earlier attempt committed the Dockerfile, clear the form edits that are now part of that file.
+  // An earlier attempt may have committed the generated Dockerfile to the repository. If so, clear the edits
+  // that the file already includes.
   if (found?.plan.type === 'dockerfile' && edits.saveDockerfile === true) setEdits(withoutDockerfile(edits))
 
   const traefik = services.find(({ image }) => isTraefik(image))

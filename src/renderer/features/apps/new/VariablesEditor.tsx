@@ -158,7 +158,8 @@ function KindMenu({ variable, onChange }: VariableValueProps) {
         {kinds.map((each) => (
           <Menu.Item
             key={each}
-            // Clear the field when switching to or from an existing secret, because that option takes a name, not a value.
+            // Clear the field when switching to or from an existing secret. For an existing secret, the field holds
+            // its name instead of a value.
             onClick={() =>
               onChange({
                 ...variable,

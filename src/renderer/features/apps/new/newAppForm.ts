@@ -47,7 +47,10 @@ interface Settings {
   readonly publishedPort: number | string
   /** The build node's ID. If empty, a node is chosen automatically. */
   readonly buildOn: string
-  /** An external registry. If null, the image goes to the swarm's registry, or is copied over SSH as a fallback. */
+  /**
+   * An external registry for the image. If null, the image is pushed to the swarm's registry. The fallback
+   * is to copy it to the nodes over SSH.
+   */
   readonly registry: string | null
   /** Edits to the variables from `.env.example`, by name. Null omits the variable. */
   readonly named: Readonly<Record<string, Variable | null>>
@@ -92,8 +95,8 @@ export interface UrlCredentials {
 }
 
 /**
- * Extracts credentials from a URL, or returns null. They must not stay in the URL, because it is stored in a
- * label that anyone who can view the service can read.
+ * Extracts credentials from a repository URL, or returns null if it has none. The URL must not keep them,
+ * because it is stored in a service label. Anyone who can view the service can read that label.
  */
 export function extractCredentials(address: string): UrlCredentials | null {
   const parsed = URL.parse(address.trim())
@@ -177,7 +180,10 @@ export interface SaveDockerfileOption {
   readonly disabledReason: string | null
 }
 
-/** Returns null if saving does not apply: the source already has a Dockerfile or is not a Git repository. */
+/**
+ * Returns the option to save the generated Dockerfile. Returns null if the source already has a Dockerfile
+ * or is not a Git repository.
+ */
 export function getSaveDockerfileOption(
   { plan, source }: InspectedSource,
   refs: RepositoryRefs | undefined,

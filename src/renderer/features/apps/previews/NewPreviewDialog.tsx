@@ -37,7 +37,7 @@ function NewPreviewDialog({
     queryFn: ({ signal }) => client.previews.offers({ connectionId, app: app.name }, { signal }),
     retry: false,
     gcTime: 0,
-    // Do not refetch, so that a fork's commit cannot change after the user has selected it.
+    // Do not refetch. Otherwise, a fork's commit could change after the user has selected it.
     staleTime: Infinity,
   })
   const [selectedValue, setSelectedValue] = useState<string | null>(null)

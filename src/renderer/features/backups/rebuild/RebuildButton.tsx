@@ -5,7 +5,10 @@ import { useBlocked, useGlobalRoleBlock } from '../../actions/useBlocked.ts'
 import { openRebuild } from './openRebuild.tsx'
 import type { RebuildPreset } from './RebuildDialog.tsx'
 
-/** A destination can hold the secrets of any cluster, so restoring requires the admin role for all clusters. */
+/**
+ * A backup destination can hold the secrets of any cluster, so restoring requires the admin role for all
+ * clusters.
+ */
 export function useRebuildBlock(): string | null {
   const roleBlock = useGlobalRoleBlock()
   return useBlocked('admin') ?? roleBlock

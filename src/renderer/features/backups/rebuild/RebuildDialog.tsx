@@ -1,4 +1,4 @@
-// Lets the user choose the destination and the backup from which a cluster or a stack is restored.
+// A dialog for restoring a cluster or stack. The user chooses a backup destination and then a backup.
 import { Button, Select } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
@@ -176,7 +176,8 @@ function BackupFields({ stack: presetStack, offered, definition, onChoose, ...fo
   const [selection, setSelection] = useState(EVERYTHING)
   const fixedStack = presetStack ?? definition.stack
   const stack = fixedStack ?? (selection === EVERYTHING ? undefined : selection)
-  // A chosen stack stays selected in a backup that lacks it, so that the restore never widens unnoticed.
+  // Keep the chosen stack selected even if this backup does not contain it. Otherwise, the selection would
+  // silently change to the whole cluster.
   const stacks = [...new Set([...definition.stacks, ...(stack === undefined ? [] : [stack])])]
   const source = { destination: definition.destination, copy: definition.path }
   const newer = findNewerDefinition(offered, definition, stack)

@@ -1,4 +1,5 @@
-// The node mapping, missing secrets and plan for restoring a cluster, a stack or everything from a lost node.
+// The form for restoring a cluster, a stack or a lost node. It shows the node mapping, the missing secrets
+// and the restore plan.
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import type { ActionOf } from '../../../../shared/actions/index.ts'

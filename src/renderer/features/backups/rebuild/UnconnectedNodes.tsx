@@ -1,4 +1,5 @@
-// A new installation may not know the workers' host keys or credentials, which it needs to load their data.
+// Restoring data to a worker requires its host key and credentials. A new Swarmdeck installation may not
+// have them yet.
 import { ClusterContext, useLiveCluster } from '../../../api/cluster.ts'
 import { formatList } from '../../../ui/format.ts'
 import { StatusLabel } from '../../../ui/StatusLabel.tsx'

@@ -1,4 +1,4 @@
-// Decides which cluster definitions the restore dialog offers, and which of them it proposes.
+// Decides which backed-up cluster definitions the restore dialog lists, and which one it preselects.
 import type { DefinitionSummary } from '../../../../shared/model/definitionManifest.ts'
 import { formatExact } from '../../../ui/format.ts'
 
@@ -6,8 +6,9 @@ export const containsStack = (definition: DefinitionSummary, stack: string | und
   stack === undefined || definition.stacks.includes(stack)
 
 /**
- * Proposes the newest readable definition. Clusters can share a destination and stack names, so the current swarm's
- * definitions come first. If no stack was requested, a definition of a whole cluster comes before a stack's.
+ * Proposes the newest readable definition. It prefers backups of the current swarm, because other clusters
+ * may use the same destination and stack names. If no stack was requested, it prefers a whole cluster over
+ * a single stack.
  */
 export function proposeDefinition(
   definitions: readonly DefinitionSummary[],

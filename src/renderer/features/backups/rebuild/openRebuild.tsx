@@ -3,7 +3,8 @@ import { LoadingRows } from '../../../ui/LoadingRows.tsx'
 import { openDialog } from '../../../ui/openDialog.tsx'
 import type { RebuildPreset } from './RebuildDialog.tsx'
 
-// The overview offers this dialog, and must not load the destination form at startup.
+// Load the dialog lazily. The Overview page imports this module, and would otherwise load the backup
+// destination form at startup.
 const RebuildDialog = lazy(async () => ({ default: (await import('./RebuildDialog.tsx')).RebuildDialog }))
 
 export function openRebuild(connectionId: string, preset: RebuildPreset = {}): void {

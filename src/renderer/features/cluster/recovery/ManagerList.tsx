@@ -42,8 +42,8 @@ export function ManagerList({ connection, managers }: ManagerListProps) {
 }
 
 /**
- * Opens the manager's saved connection. If it has none, offers to point the current connection at the manager,
- * so that the same swarm is not saved twice.
+ * Opens the saved connection to a manager. If there is none, it offers to change the current connection to
+ * that manager's address. This avoids saving the same swarm twice.
  */
 export function ConnectToManagerButton({
   connection,

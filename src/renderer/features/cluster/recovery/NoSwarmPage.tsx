@@ -1,4 +1,4 @@
-// Shown if the host is not in a swarm. Offers to create, join, set up or restore one.
+// Shown if the host is not in a swarm. Offers to create, join, set up or restore a swarm.
 import { PasswordInput, TextInput, Button } from '@mantine/core'
 import type { ClipboardEvent, ReactNode } from 'react'
 import type { ActionInput } from '../../../../shared/actions/index.ts'

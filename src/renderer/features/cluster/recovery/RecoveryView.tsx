@@ -40,7 +40,8 @@ export function RecoveryView({ connection, onRefresh, isKnownLost = true, proble
   const refused = (data?.managers ?? []).filter(({ state }) => state === 'loginRefused')
   const refresh = async () => {
     onRefresh()
-    // Retry rejected logins only on request, because servers may ban clients after repeated failures.
+    // Retry rejected credentials only when the user asks, because servers may ban clients after repeated
+    // failed logins.
     await Promise.allSettled(
       refused.map(({ nodeId }) => client.nodes.testLink({ connectionId: connection.id, node: nodeId })),
     )

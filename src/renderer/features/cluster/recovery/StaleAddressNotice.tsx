@@ -1,4 +1,5 @@
-// Warns that the connected manager advertises an address that it no longer has, and shows how to fix it.
+// Warns if the connected manager advertises an IP address that the host no longer has, and shows how to
+// fix this.
 import type { LostAddress } from '../../../../shared/model/swarm.ts'
 import { AttentionNotice } from '../../../ui/AttentionNotice.tsx'
 import { CommandLine } from '../../../ui/CommandLine.tsx'

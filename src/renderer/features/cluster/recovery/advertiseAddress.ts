@@ -1,8 +1,9 @@
 import type { Connection } from '../../../../shared/model/connection.ts'
 
 /**
- * Suggests the connection's address if the host itself has that address. Otherwise, such as behind NAT,
- * suggests the host's first address. Returns an empty string if there is no candidate.
+ * Suggests the address that Swarmdeck connects to, if it is assigned to the host. If it is not (for
+ * example, behind NAT), suggests the host's first address. Returns an empty string if there is no
+ * candidate.
  * @param hostAddresses the host's IP addresses, best candidate first. Empty if unknown.
  */
 export function suggestAdvertiseAddress(

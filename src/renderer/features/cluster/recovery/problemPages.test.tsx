@@ -1,4 +1,4 @@
-// The pages shown when a node is not in a swarm, is a worker, is locked or has lost quorum.
+// Tests the pages for a node that is not in a swarm, is a worker, is locked or has lost quorum.
 import { cleanup, screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'

@@ -9,7 +9,11 @@ import { emptyForm, emptyHop, formOf, readForm, type HopForm } from '../../conne
 import { needsUserInput, hostKeyOf, type HostKeyDetails } from '../../connections/sshErrorDetails.ts'
 import { linkStatus } from '../nodeLinkFormat.ts'
 
-/** `connection`: the cluster's credentials. `shared`: entered once for several nodes. `own`: for this node only. */
+/**
+ * `connection`: Use the cluster's credentials.
+ * `shared`: Use credentials that are entered once for several nodes.
+ * `own`: Use credentials that are entered for this node only.
+ */
 export type LoginChoice = 'connection' | 'shared' | 'own'
 
 export interface ConnectRow {
@@ -90,7 +94,10 @@ function suggestLogin(error: AppErrorData | null, address: string): LoginChoice 
   return error !== null && authErrorCodes.has(error.code) && !needsUserInput(error) ? 'shared' : 'connection'
 }
 
-/** The initial form values for a node that rejected the cluster's credentials: the same SSH user, with a password. */
+/**
+ * Returns the initial form values for a node that rejected the cluster's credentials. It keeps the SSH
+ * user and selects password authentication.
+ */
 export function defaultLogin(connection: Connection | null): HopForm {
   const { endpoint } = connection ?? {}
   return { ...emptyHop(), auth: 'password', user: endpoint?.kind === 'ssh' ? endpoint.user : '' }

@@ -70,7 +70,8 @@ const SETUP_SUBNET_COUNT = 2
 
 export function subnetFindings({ facts }: NamedMachine, context: ComparisonContext): Finding[] {
   const isNewSwarm = context.targetSwarmId === null
-  // An existing swarm's pool cannot change, so only networks that the user can recreate are reported.
+  // The address pool of an existing swarm cannot change. For such a swarm, report only overlapping Docker
+  // networks, which the user can recreate.
   const used = (facts.subnets ?? []).filter(({ isDocker }) => isDocker || isNewSwarm)
   const overlaps = findPoolOverlaps(used, context)
   if (overlaps.length === 0) return []

@@ -17,8 +17,9 @@ import { shellLine } from '../../../../../shared/text/shellQuote.ts'
 const script = 'curl -fsSL https://get.docker.com | sh'
 
 /**
- * A new server often runs automatic updates on first boot. apt waits for only some of its locks, so this polls
- * /proc/locks for the inodes of the lock files. It then finishes any interrupted installation.
+ * A new server often runs automatic updates on first boot, and apt waits for only some of its locks. This
+ * script therefore polls /proc/locks until the lock files are released. It then finishes any interrupted
+ * installation.
  */
 const debian = [
   [
@@ -84,7 +85,10 @@ export const upgradeDockerRemedy = (target: RemedyTarget): Remedy =>
     note: 'Update the system first. If that does not upgrade Docker, remove the distribution’s packages and run this script to install the official ones. Containers stop during the upgrade.',
   })
 
-/** The fix is manual, because only the user knows which entry is correct and what else the file provides. */
+/**
+ * Problems with package sources must be fixed manually. Only the user knows which source entry is correct
+ * and what else the source file is needed for.
+ */
 export function packageFindings(inspection: Inspection): Finding[] {
   const { aptError, aptFiles, facts } = inspection.reading
   if (aptError === '' || facts.docker.installed) return []

@@ -48,8 +48,8 @@ function isSameMachine(one: MachineFacts, other: MachineFacts): boolean {
 }
 
 /**
- * Since Docker 23, the ID is stored in `engine-id` in the data root. Earlier versions derive it from key.json,
- * which newer versions still read.
+ * Since Docker 23, the engine ID is stored in the `engine-id` file in the data root. Earlier versions
+ * derive the ID from key.json, and newer versions still read that file.
  */
 function newEngineIdRemedy(peer: NamedMachine) {
   const service = dockerService(peer.facts)

@@ -53,8 +53,8 @@ export function addressFinding(facts: Pick<MachineFacts, 'addresses'>): Finding 
 }
 
 /**
- * Returns the MTU of the interface with the advertised address, which may not carry the default route. Falls
- * back to the first interface if the address is unknown or not assigned to the server.
+ * Returns the MTU of the interface that has the advertised address. The default route may use another
+ * interface. If no interface is known to have the address, this uses the first one.
  */
 export const mtuAt = (
   { addresses }: Pick<MachineFacts, 'addresses'>,

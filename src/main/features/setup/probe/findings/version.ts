@@ -14,7 +14,10 @@ export function compareVersions(one: string, other: string): number {
 export const isVersionBelow = (version: string, minimum: string): boolean =>
   compareVersions(version, minimum) < 0
 
-/** Returns the major version, without the gap between 20.10 and 23: 20.10 becomes 22, and older releases become 21. */
+/**
+ * Numbers Docker's major releases consecutively. Docker went from 20.10 to 23, so 20.10 counts as 22 and
+ * all older releases count as 21.
+ */
 export const releaseIndex = (version: string): number => {
   const [major = 0] = parseVersion(version)
   return major >= 23 ? major : major >= 20 ? 22 : 21

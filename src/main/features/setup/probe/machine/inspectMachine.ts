@@ -57,7 +57,10 @@ export async function inspectMachine(
   }
 }
 
-/** Runs the inspection script, then reruns it as root if sudo needs a password and one was given. Throws shell errors. */
+/**
+ * Runs the inspection script. If the user gave the password that sudo requires, the script runs again as
+ * root. Throws shell errors.
+ */
 export async function readMachine(
   shell: Shell,
   now: () => number,
@@ -74,7 +77,8 @@ export async function readMachine(
   if (userReading.facts.root !== 'none' || classifySudoError(userReading.sudoError) === null)
     return userReading
   try {
-    // Read the root-only facts, but keep the user's identity and permissions from the first run.
+    // Run the script again for the facts that only root can read. Keep the user's identity and permissions
+    // from the first run.
     const asRoot = await shell.run(machineScript, { signal, asRoot: true })
     const login = stdout.split('\n').filter((line) => /^(login|groups|sudo|socket) /.test(line))
     const merged = parseMachine(['root sudo', ...login, asRoot.stdout].join('\n'))

@@ -1,4 +1,5 @@
-// The parsed output of the inspection script: the public facts, plus details that only the findings need.
+// The parsed output of the inspection script. It has the facts that the API returns, plus details that are
+// only used to produce findings.
 import type { MachineFacts } from '../../../../../shared/model/setup.ts'
 import type { RemoteAccess } from '../../../../core/hosts/remoteAccess.ts'
 

@@ -1,4 +1,5 @@
-// Parses the output of `machineScript`. Missing, truncated or malformed values become unknown, never an error.
+// Parses the output of `machineScript`. A missing, truncated or malformed value is treated as unknown and
+// never causes an error.
 import { X509Certificate } from 'node:crypto'
 import type { MachineFacts } from '../../../../../shared/model/setup.ts'
 import { parseRemoteAccess } from '../../../../core/hosts/remoteAccess.ts'
@@ -14,7 +15,8 @@ export function parseMachine(output: string): MachineReading {
   const snap =
     lines.first('dockerdPath').startsWith('/snap/') || lines.first('dockerPath').startsWith('/snap/')
   const command = lines.has('dockerPath') && !podman
-  // The CLI alone does not count as an installation, except for a snap, whose daemon is not on the PATH.
+  // The Docker CLI alone does not prove that Docker is installed. The snap package is an exception, because
+  // its daemon is not on the PATH.
   const installed = lines.has('dockerdPath') || (command && (running || snap))
   const member = memberOf(lines.all('certificate'))
   const socket = oneOf(lines.first('socket'), ['usable', 'refused'] as const) ?? 'absent'

@@ -7,7 +7,10 @@ import { listNetworks } from '../../../../core/state/read/networks.ts'
 
 type UsedSubnets = NonNullable<MachineFacts['subnets']>
 
-/** A VPN replaces the default route with wider routes, such as 0.0.0.0/1. Those do not describe a network. */
+/**
+ * Routes with a shorter prefix are ignored. VPNs add routes such as 0.0.0.0/1 to override the default
+ * route, and those are not real networks.
+ */
 const MIN_PREFIX_BITS = 8
 
 export function parseSubnets(lines: ScriptLines): UsedSubnets {
@@ -24,7 +27,10 @@ export function parseSubnets(lines: ScriptLines): UsedSubnets {
   )
 }
 
-/** Adds Docker's names for its bridges, and networks that have no address on the host, such as macvlan. */
+/**
+ * Adds the Docker network name to each bridge subnet. Also adds Docker networks that have no address on
+ * the host, such as macvlan networks.
+ */
 export async function withDockerSubnets(
   facts: MachineFacts,
   host: Host,
