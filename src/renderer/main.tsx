@@ -11,8 +11,8 @@ import { createRouter, preloadPages } from './routes.tsx'
 import { returnFocusAfterBusy } from './ui/restoreButtonFocus.ts'
 import { handleNewWindowClicks } from './ui/newWindowClicks.ts'
 
-// Pasting a URL with a new token changes only the fragment, which the router would treat as a route. Reload the
-// page instead, so that the token is read.
+// If the user pastes a URL with a new access token, only the URL fragment changes, and the router would treat
+// it as a route. Reload the page so that the app reads the new token.
 window.addEventListener('hashchange', (event) => {
   if (!window.location.hash.startsWith('#token=')) return
   event.stopImmediatePropagation()

@@ -201,7 +201,10 @@ const routes: RouteObject[] = [
   },
 ]
 
-/** Without this delay, preloading would start too early: the browser is also idle while the first page awaits data. */
+/**
+ * Pages are preloaded when the browser is idle. The browser is also idle while the first page waits for data,
+ * so this delay keeps preloading from starting that early.
+ */
 const PRELOAD_DELAY_MS = 1500
 const PRELOADED_PATHS = ['services', 'stacks', 'nodes', 'topology', 'services/:service/:tab?']
 

@@ -1,5 +1,5 @@
-// Restore real timers after each test, because test files share a process. Callers of `startFastClock` stop it
-// themselves.
+// Restore real timers after each test, because test files share a process.
+// A test that calls `startFastClock` must stop that clock itself.
 import { afterEach, vi } from 'vitest'
 import { isFastClockRunning } from './fastClock.ts'
 

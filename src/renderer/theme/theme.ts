@@ -195,7 +195,8 @@ export const theme = createTheme({
     Modal: Modal.extend({
       defaultProps: {
         centered: true,
-        // A scroll lock is unnecessary because the document never scrolls, and it makes Chromium recalculate all styles.
+        // The document never scrolls, so no scroll lock is needed. Locking would make Chromium recalculate all
+        // styles.
         lockScroll: false,
         radius: 'lg',
         size: 520,

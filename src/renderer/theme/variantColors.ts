@@ -1,5 +1,6 @@
-// Colors for control variants. Mantine's autoContrast only checks the light shade, and would put white text on the dark
-// scheme's bright teal (2.3:1), so the variants use color roles explicitly.
+// Sets explicit theme colors for each variant of a control.
+// Mantine's autoContrast is not enough, because it checks only the light mode shade.
+// In dark mode, it would put white text on bright teal, with a contrast ratio of only 2.3:1.
 import { defaultVariantColorsResolver, type VariantColorsResolver } from '@mantine/core'
 import { role } from './colorRoles.ts'
 

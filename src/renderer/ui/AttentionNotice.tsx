@@ -1,4 +1,5 @@
-// A notice that needs a decision but is not an error. It shows the situation, its consequences and possible actions.
+// A notice that asks the user for a decision. It describes the situation, its consequences and possible actions.
+// It is not meant for errors.
 import type { ReactNode } from 'react'
 import { StatusGlyph } from './StatusGlyph.tsx'
 import classes from './Notice.module.css'

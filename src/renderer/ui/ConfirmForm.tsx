@@ -1,5 +1,6 @@
-// The body of a confirmation dialog: the consequences, the command and, for irreversible actions, a name to type. Initial
-// focus goes to a field or to Cancel, never to a destructive button.
+// The body of a confirmation dialog. It shows the consequences of an action and the command.
+// To confirm an irreversible action, the user must type a name.
+// Initial focus goes to a field or to Cancel, never to a destructive button.
 import { Button, TextInput } from '@mantine/core'
 import {
   useEffect,
@@ -41,16 +42,22 @@ export interface ConfirmFormProps {
   readonly busy?: boolean
   /** Disables the confirm button and replaces the note with this reason. */
   readonly blocked?: string | null
-  /** Disables the confirm button without a reason, for example while loading or while a field shows an error. */
+  /** Disables the confirm button and shows no explanation. Use it while loading or while a field shows an error. */
   readonly waiting?: boolean
-  /** True while the preview is loading. If the user presses Enter meanwhile, the form submits once it has loaded. */
+  /**
+   * True while the preview is loading. If the user presses Enter during that time, the form is submitted after
+   * the preview loads.
+   */
   readonly pending?: boolean
   readonly error?: AppErrorData | null
   readonly errorTitle?: string
   readonly errorAction?: ReactNode
   /** Shown below the error, for example an option to continue anyway. */
   readonly afterError?: ReactNode
-  /** Fields that affect `intro` and `consequences`. Shown above both, so text changes do not move the fields. */
+  /**
+   * Fields whose values change the text of `intro` and `consequences`. The fields are placed above that text,
+   * so that they do not move when it changes.
+   */
   readonly fields?: ReactNode
   /** Additional fields, shown between the consequences and the command. Use `data-autofocus` to focus one. */
   readonly children?: ReactNode

@@ -17,7 +17,7 @@ export function Dash({ label }: DashProps) {
 /** A dash for a value that could not be read. A tooltip shows the reason on hover and focus. */
 export function UnknownValue({ reason }: { readonly reason: string }) {
   return (
-    // Use a button, so that keyboard users can reach the tooltip in tables, where only controls take focus.
+    // In tables, only controls can receive focus. Render a button so that keyboard users can open the tooltip.
     <button type="button" className={classes.unknown} data-tip={reason} aria-label={`Unknown: ${reason}`}>
       –
     </button>

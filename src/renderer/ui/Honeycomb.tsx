@@ -24,7 +24,10 @@ export interface HoneycombProps<Task> {
   readonly width?: number
   /** The accessible name, such as `Tasks of node4`. */
   readonly label: string
-  /** The page that a cell links to. Keyboard users reach the same pages through the adjacent lists. */
+  /**
+   * Returns the URL that a task's hexagon links to. Keyboard users reach the same pages through the lists next
+   * to the hexagons.
+   */
   readonly href?: (task: Task) => string | undefined
 }
 

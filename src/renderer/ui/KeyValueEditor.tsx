@@ -11,7 +11,7 @@ export interface KeyValue {
 export interface KeyValueEditorProps {
   readonly pairs: readonly KeyValue[]
   readonly onChange: (pairs: readonly KeyValue[]) => void
-  /** What a pair is called, such as `label`. Used in the Add button and in accessible names. */
+  /** The word for one key-value pair, such as `label`. It appears in the Add button and in accessible names. */
   readonly noun: string
   /** Keyed by the pair's index. */
   readonly errors?: Readonly<Record<number, { readonly key?: string; readonly value?: string } | undefined>>

@@ -67,7 +67,10 @@ export function PathInput({ kind, onChange, suggestions, error, ...props }: Path
   )
 }
 
-/** Returns the path at which the file picker opens. Defaults to the placeholder, since `~/.ssh` is hard to browse to. */
+/**
+ * Returns the initial path for the file picker. If the field is empty, uses its placeholder, because a hidden
+ * folder such as `~/.ssh` is hard to browse to.
+ */
 function startPath(value: string, placeholder = ''): string | undefined {
   if (ABSOLUTE_PATH.test(value)) return value
   return placeholder.startsWith('~/') ? placeholder : undefined

@@ -11,7 +11,7 @@ export interface SparklinePoint {
 
 export interface SparklineProps {
   readonly points: readonly SparklinePoint[]
-  /** Points further apart than this are not connected, which shows a gap in the data. */
+  /** No line is drawn between points that are further apart than this, so that missing data appears as a gap. */
   readonly maxStep: number
   /** The chart color: always 1 for CPU and 2 for memory. */
   readonly color: 1 | 2

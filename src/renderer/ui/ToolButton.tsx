@@ -1,4 +1,4 @@
-// An icon-only toolbar button. Its tooltip shows its name and, if it is disabled, the reason.
+// A toolbar button with only an icon. The tooltip shows the button's name. For a disabled button, it also shows why.
 import { ActionIcon, Tooltip } from '@mantine/core'
 import type { ReactNode } from 'react'
 import { DisabledReason } from './DisabledReason.tsx'

@@ -1,12 +1,17 @@
-// Opens a new window on Ctrl-click, Cmd-click or middle-click for elements that cannot be links, such as table
-// rows, tabs and SVG shapes. These elements set `data-href` and handle normal clicks themselves.
+// Some elements navigate but cannot be links, such as table rows, tabs and SVG shapes.
+// This module opens their `data-href` in a new window on Ctrl-click, Cmd-click or middle-click.
+// The elements handle normal clicks themselves.
 
 const MIDDLE_BUTTON = 1
 
-/** Opens a second window in the desktop app and a tab in a browser. Returns a function that removes the listeners. */
+/**
+ * Installs the click listeners and returns a function that removes them. The desktop app opens a new window,
+ * and a browser opens a new tab.
+ */
 export function handleNewWindowClicks(): () => void {
   const stop = new AbortController()
-  // The capture phase keeps the element's own handler from navigating this window too.
+  // Intercept the click in the capture phase. Otherwise the element's click handler would also navigate the
+  // current window.
   const options = { capture: true, signal: stop.signal }
   document.addEventListener('click', openInNewWindow, options)
   document.addEventListener('auxclick', openInNewWindow, options)
@@ -25,7 +30,7 @@ function openInNewWindow(event: MouseEvent): void {
   if (event.detail < 2) window.open(new URL(`#${page}`, location.href), '_blank', 'noopener')
 }
 
-/** Prevents the autoscroll that a middle-click starts on Windows for elements other than links. */
+/** On Windows, a middle-click on anything other than a link starts autoscroll. This handler prevents that. */
 function preventAutoscroll(event: MouseEvent): void {
   if (event.button === MIDDLE_BUTTON && findPage(event) !== undefined) event.preventDefault()
 }

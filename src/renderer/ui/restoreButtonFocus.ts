@@ -1,5 +1,5 @@
-// A loading button is disabled and loses focus, which sends keyboard users back to the top of the page. This restores the
-// focus when the button is enabled again, unless the user has moved it.
+// A button is disabled while it is loading, so it loses focus and keyboard users end up at the top of the page.
+// This module focuses the button again after loading, unless the user has focused something else.
 
 /** Applies to all buttons in the document. Returns a cleanup function. */
 export function returnFocusAfterBusy(page: Document): () => void {

@@ -1,8 +1,8 @@
 import { byName } from '../../shared/text/naturalSort.ts'
 
 /**
- * A stable sort that puts null values last. Strings use natural order (node2 before node10). That comparison is slow, so
- * the distinct strings are ranked first and the rows are sorted by rank.
+ * A stable sort that puts null values last. Strings use natural order (node2 before node10).
+ * Natural comparison is slow, so each distinct string is first given a numeric rank. Rows are then sorted by rank.
  */
 export function sortedBy<Row>(
   rows: readonly Row[],

@@ -26,7 +26,10 @@ const healthLabels: Readonly<Record<ServiceHealth, LabeledStatus>> = {
 
 export const healthStatus = (health: ServiceHealth): LabeledStatus => healthLabels[health]
 
-/** Returns `Down` if the service should be running but has no running tasks, and its health status otherwise. */
+/**
+ * Returns the health status of a service. The status is `Down` if the service should have running tasks but has
+ * none.
+ */
 export function serviceStatus(service: Parameters<typeof serviceSeverity>[0]): LabeledStatus {
   const isDown = service.health !== 'crashLooping' && serviceSeverity(service) === 'critical'
   return isDown ? { status: 'bad', word: 'Down' } : healthLabels[service.health]

@@ -1,5 +1,6 @@
-// The permissions of an access token: its role, and the clusters and stacks it is limited to. Each API call
-// declares the access it requires (`contract/define.ts`), and `rpc/dispatch.ts` enforces it for the UI and scripts.
+// Defines the permissions of an access token. A token has a role and can be limited to certain clusters and stacks.
+// Each API call declares the permissions that it requires (see `contract/define.ts`).
+// `rpc/dispatch.ts` enforces them for both the UI and scripts.
 import { z } from 'zod'
 import { AppError } from '../errors.ts'
 import type { OwnStacks } from './stackScope.ts'
@@ -12,15 +13,16 @@ export interface AccessRequirement {
   /** Default: viewer to read, operator to make changes. */
   readonly role?: Role
   /**
-   * The IDs of the clusters that the token must have access to. Use `all` for shared resources and Swarmdeck itself.
-   * Default: the call's `connectionId`, or `all` if it has none.
+   * The IDs of the clusters that the token must have access to.
+   * Use `all` for calls that affect shared resources or Swarmdeck itself.
+   * Defaults to the call's `connectionId`. For a call without a `connectionId`, the default is `all`.
    */
   readonly clusters?: 'all' | 'none' | readonly string[]
 }
 
 /** Resource kinds that API calls identify by ID alone, without specifying a cluster. */
 export type ResourceKind = 'operation' | 'terminal' | 'forward' | 'rule' | 'alert' | 'revision'
-/** Returns the access required to use all of these resources. Unknown IDs require nothing. */
+/** Returns the permissions needed to use all of the given resources. Unknown IDs are ignored. */
 export type FindRequirement = (kind: ResourceKind, ids: readonly (string | number)[]) => AccessRequirement
 
 export interface Access {

@@ -4,7 +4,7 @@
 const secretNamePattern =
   /(?<!by|com)pass(?!enger|ive|through)|secret|token(?!i[sz])|credential|private|encryption|api_?key|access_?key|auth(?!ors?(?:_|$)|ority)|dsn|pwd|\bkey\b|(?:^|_)(?:key|pw|salt)(?:_|$)/i
 
-/** Matches the ending of a sensitive name within a text, as in `DbPassword=`, `--api-key` or `"client_secret":`. */
+/** Matches the last word of a name that suggests a secret, as in `DbPassword=`, `--api-key` or `"client_secret":`. */
 const nameSuffixPattern = String.raw`(?:(?<!by|com)pass(?:word|wd|phrase|code)?\d*|pwd|secret|token|credentials?|dsn|authorization|(?:api|access|account|auth|client|encryption|license|master|private|secret|shared|signing)[-_. ]?key(?:[-_]?base)?)`
 /** A quoted string, or everything up to the next space or separator. */
 const valuePattern = String.raw`(?:"(?:[^"\\]|\\.)+"|"[^"\\]+\\"|'[^']+'|[^\s"',;&}\\]+)`

@@ -39,7 +39,10 @@ export interface OwnStacks {
     mode: AccessMode,
     signal: AbortSignal,
   ): Promise<void>
-  /** Whether the resources belong to the token's stacks. Does not query the cluster; matches deleted resources by name. */
+  /**
+   * Returns true if the resources belong to the token's stacks. The cluster is not queried. Deleted resources
+   * are matched by name.
+   */
   has(connectionId: string | null, resources: StackResources): boolean
 }
 export type AccessMode = 'see' | 'change'
@@ -66,7 +69,10 @@ export const ownersOf = (
   users: readonly { readonly stack: string | null }[],
 ): readonly { readonly stack: string | null }[] => (resource.stack === null ? users : [resource, ...users])
 
-/** Combines the owners of all versions of each secret or config, because a rotation affects every version. */
+/**
+ * Finds the stacks that own any version of each secret or config. All versions count, because a rotation
+ * affects them all.
+ */
 export const ownersByBase = (all: readonly SwarmObject[]) =>
   new Map(
     [...Map.groupBy(all, ({ base }) => base)].map(([base, versions]) => [

@@ -34,13 +34,19 @@ const preDeployCommand = z
 const MIN_MEMORY_BYTES = 6 * 1024 * 1024
 /** Build and runtime settings. Omitted fields stay unchanged. */
 const settingsFields = {
-  /** The Dockerfile stage to build; empty for the last stage. New apps use the detected default stage. */
+  /**
+   * The Dockerfile stage to build. If empty, the last stage is built. For a new app, the default stage is
+   * detected.
+   */
   target: z
     .string()
     .trim()
     .regex(/^[\w.-]{0,100}$/, 'Enter the name of a Dockerfile stage.')
     .optional(),
-  /** ID of the node to build on. If empty, defaults to a node that built the app before, or one with spare capacity. */
+  /**
+   * The ID of the node to build on. If empty, Swarmdeck picks a node that built the app before or has spare
+   * capacity.
+   */
   buildOn: z.string().max(64).optional(),
   /**
    * Prefix for pushed images, such as `registry.example.com/shop`. If empty, images go to the built-in registry.
@@ -108,26 +114,38 @@ export const deployApp = describeAction(
     /** Commits and pushes the Dockerfile, then builds that commit. Only for repositories that have no Dockerfile. */
     saveDockerfile: z.boolean().optional(),
     port: z.number().int().min(1).max(65_535),
-    /** Omitted fields stay unchanged. For a new app, they default to the standard replica count and no variables. */
+    /**
+     * If replicas or variables are omitted, an existing app keeps its values. A new app gets the default
+     * replica count and no variables.
+     */
     replicas: replicaCount.optional(),
     env: variables.optional(),
     secrets: secretNames.optional(),
     ...settingsFields,
-    /** The domain that Traefik routes to the app. If empty, a port is published. Unchanged if omitted. See `address`. */
+    /**
+     * The domain that Traefik routes to the app. If empty, a port is published instead. If omitted, the domain
+     * is unchanged. See also `address`.
+     */
     domain: domainName.optional(),
     /** The ingress port of a new app. If it is omitted and there is no domain, Docker chooses one. */
     publishedPort: z.number().int().min(1).max(65_535).optional(),
-    /** Used to set up Traefik first if the app has a domain and Traefik is not running. */
+    /** An app with a domain needs Traefik. If Traefik is not running, it is first set up with these settings. */
     proxy: proxySettings.optional(),
     /** Deploys new commits automatically. Unchanged if omitted. */
     autoDeploy: z.boolean().optional(),
-    /** A shell command that runs once in the new image before the rollout; empty for none. Unchanged if omitted. */
+    /**
+     * A shell command that runs once in the new image before the rollout. An empty string removes the command.
+     * If omitted, the command is unchanged.
+     */
     before: preDeployCommand.optional(),
     /** Starts each new version as a canary with no traffic until the user switches to it. Unchanged if omitted. */
     blueGreen: z.boolean().optional(),
     /** Set by `app.preview` to mark the app as a preview. Unchanged if omitted. */
     preview: previewMark.optional(),
-    /** True if triggered by auto-deploy. The action is then rejected if a deploy of this commit has already started. */
+    /**
+     * True if auto-deploy started this action. Auto-deploy may not deploy a commit for which a deploy was
+     * already started.
+     */
     automatic: z.boolean().default(false),
     acceptDataLoss,
   }),

@@ -19,8 +19,9 @@ export const backUpData = describeAction(
     /** If `sources` is empty, backs up only the data that this stack uses when the action runs. */
     stack: reference.optional(),
     /**
-     * Selected services to check for data that cannot be backed up: unsupported mounts and unreachable nodes are
-     * reported. Listing a service here does not back up its data; only `sources` does.
+     * Services to check for data that cannot be backed up, such as data in unsupported mounts or on unreachable
+     * nodes.
+     * This list affects only the report. `sources` determines what is backed up.
      */
     reportedServices: z.array(reference).max(2000).optional(),
     destination: reference,
@@ -29,13 +30,19 @@ export const backUpData = describeAction(
      * A manual backup prunes older manual backups only if a policy is given.
      */
     keep: retentionPolicy.optional(),
-    /** Days between test restores of each database, for automation rules only. Defaults to 7; 0 disables the tests. */
+    /**
+     * The number of days between test restores of each database. Only automation rules use it. The default is
+     * 7, and 0 disables the tests.
+     */
     testEveryDays: z.number().int().min(0).max(365).optional(),
     /** What happens to tasks that write to a volume during its backup. Databases keep running while they are dumped. */
     meanwhile: z.enum(['run', 'pause', 'stop']).default('run'),
     /** Adds secret values and saved credentials to the cluster definition. Requires empty `sources` and an encrypted destination. */
     secretValues: z.boolean().optional(),
-    /** Adds the images that no registry has to the cluster definition, with the same requirements. */
+    /**
+     * If true, the cluster definition includes images that are not in any registry. Requires empty `sources`
+     * and an encrypted destination.
+     */
     images: z.boolean().optional(),
   }),
   {

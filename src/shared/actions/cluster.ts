@@ -177,7 +177,10 @@ const setupMachine = z.object({
   address: z.string().max(255),
   role: z.enum(['manager', 'worker']),
 })
-/** `setup` is the ID of the saved swarm setup, which has the credentials and options. `machines` is display-only. */
+/**
+ * `setup` is the ID of a saved swarm setup, which holds the credentials and options. `machines` is used only
+ * for display.
+ */
 const setupFields = { setup: z.string().min(1).max(64), machines: z.array(setupMachine).max(200).default([]) }
 const machineNames = (machines: readonly z.infer<typeof setupMachine>[]): string =>
   machines.length > 3 ? `${machines.length} servers` : machines.map(({ name }) => name).join(', ')
@@ -275,7 +278,10 @@ export const changeSettings = describeAction(
   },
 )
 
-/** Returns CLI flags for the changed settings, or for all settings if `from` is undefined. No flag removes an external CA. */
+/**
+ * Returns the CLI flags for the changed settings. If `from` is undefined, all settings are included. The CLI
+ * has no flag for removing an external CA.
+ */
 function settingsFlags(from: SwarmSettings | undefined, to: SwarmSettings): string[] {
   const changed = (key: keyof SwarmSettings): boolean =>
     from === undefined || JSON.stringify(from[key]) !== JSON.stringify(to[key])

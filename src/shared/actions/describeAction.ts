@@ -60,7 +60,10 @@ export interface ActionDescription<Parsed, Input = Parsed> {
   readonly adminFields?: readonly string[]
   /** Whether the action touches resources shared by all clusters. If so, cluster-scoped tokens are denied. */
   readonly isShared?: boolean
-  /** Every resource that the action changes. If omitted or null, stack-scoped tokens are denied. */
+  /**
+   * Returns every resource that the action changes. If this method is missing or returns null, tokens limited
+   * to specific stacks cannot run the action.
+   */
   resources?(request: Input): StackResources
   /** The button text before the target's name, such as `Change image of`. */
   verb(request: Input): string

@@ -7,7 +7,10 @@ import { describeAction, labelsFor } from './describeAction.ts'
 /** The user must type this to include volumes in a prune. */
 export const volumesConfirmation = 'volumes'
 
-/** Selects all nodes that are ready when the action runs, or only the affected nodes if a node alert triggered a prune. */
+/**
+ * Selects all nodes that are ready when the action runs. If an alert about nodes triggers a prune, only the
+ * nodes in that alert are selected.
+ */
 export const allNodes = '*'
 const formatNodes = (nodes: readonly string[]): string =>
   nodes.includes(allNodes) ? 'all nodes' : nodes.length === 1 ? (nodes[0] ?? '') : `${nodes.length} nodes`
@@ -20,7 +23,10 @@ export const freeSpace = describeAction(
     nodes: z.array(z.string().trim().min(1)).min(1).max(3000),
     /** `untagged` removes only images left over from builds. */
     images: z.enum(['unused', 'untagged', 'none']).default('unused'),
-    /** Also removes images that no task is known to have used, or that are not in any registry. */
+    /**
+     * If true, also removes images that are riskier to delete: images with no record of use by a task, and
+     * images that are not in any registry.
+     */
     uncertain: z.boolean().default(false),
     buildCache: z.boolean().default(true),
     /** Whether to remove the containers of exited tasks. */

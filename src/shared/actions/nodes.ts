@@ -156,7 +156,10 @@ export const removeNode = describeAction(
     node: reference,
     force: z.boolean().default(false),
     together,
-    /** The node's original role. The backend sets it to detect a removal that was interrupted after demoting a manager. */
+    /**
+     * The node's role before the removal started. The backend sets this field, so that a retry can tell that a
+     * manager was already demoted.
+     */
     was: role.optional(),
     acceptDataLoss,
   }),

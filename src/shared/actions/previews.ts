@@ -19,7 +19,10 @@ export const createPreview = describeAction(
       .string()
       .regex(/^[0-9a-f]{7,40}$/)
       .optional(),
-    /** True if the preview is created automatically, in which case pull requests from forks are rejected. */
+    /**
+     * True if the preview is created automatically. Automatic previews are not allowed for pull requests from
+     * forks.
+     */
     automatic: z.boolean().default(false),
   }),
   {
@@ -32,7 +35,7 @@ export const createPreview = describeAction(
   },
 )
 
-/** Replaces all preview settings; omitted fields reset to their defaults. Running previews are not affected. */
+/** Replaces all preview settings. Omitted fields are reset to their defaults. Running previews are not affected. */
 export const changePreviews = describeAction(
   z.object({ kind: z.literal('app.previews'), app: appName, ...previewSettings.shape }),
   {

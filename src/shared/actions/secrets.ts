@@ -6,7 +6,10 @@ import { toStackResources, stackLabel } from '../access/stackScope.ts'
 import { type ActionLabels, acceptDataLoss, describeAction, labelsFor, reference } from './describeAction.ts'
 import { objectName, keyValueFlags } from './objectName.ts'
 
-/** The contents of a secret or config. The backend creates `generated` values. `hidden` marks a masked value. */
+/**
+ * The contents of a secret or config. With `generated`, the backend creates the value. With `hidden`, the value
+ * has been masked.
+ */
 export const objectData = z.discriminatedUnion('from', [
   z.object({ from: z.literal('text'), text: z.string().max(1_024_000) }),
   z.object({ from: z.literal('base64'), text: z.base64('Enter valid base64.').max(1_400_000) }),

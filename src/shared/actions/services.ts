@@ -106,7 +106,10 @@ export const changeImage = describeAction(
 /** Keeps the last path segment and the tag, which is enough to tell two versions apart. */
 const shortImage = (image: string): string => image.replace(/@.*$/, '').replace(/^.*\//, '')
 
-/** Finds edited mounts. The update preserves their other options (such as NFS), but the displayed command does not. */
+/**
+ * Finds the edited mounts. Swarmdeck preserves their other options, such as NFS settings. The Docker command
+ * shown to the user would lose those options.
+ */
 const changedMounts = (change: ServiceChange): MountSetting[] =>
   change.field !== 'mounts'
     ? []

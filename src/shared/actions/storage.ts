@@ -23,7 +23,10 @@ const volumeFields = {
   driver: z.string().trim().min(1).default('local'),
   options: volumeOptions,
   labels: labels.default({}),
-  /** The saved network share that provides the real password if the options contain a masked one (`password=…`). */
+  /**
+   * If the password in the options is masked (`password=…`), the real password is read from this saved network
+   * share.
+   */
   profile: z.string().optional(),
 }
 /** Also writes the change to the affected stack files, so that the next deploy does not revert it. */

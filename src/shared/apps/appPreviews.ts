@@ -81,7 +81,10 @@ export const originOf = ({ branch, pullRequest }: Pick<PreviewMark, 'branch' | '
 export const isPreviewVolume = (preview: string, volume: string): boolean =>
   volume.startsWith(`${preview}-data`) && /^\d*$/.test(volume.slice(`${preview}-data`.length))
 
-/** Service names are limited to 63 characters, and the name of the pre-deploy job is 15 longer than the app's name. */
+/**
+ * Docker limits service names to 63 characters. The name of the pre-deploy job adds 15 characters to the app
+ * name.
+ */
 const MAX_NAME_LENGTH = 48
 
 export interface PreviewNames {

@@ -75,8 +75,9 @@ export const withVersion = (versions: readonly AppVersion[], newest: AppVersion)
 const claimKey = 'swarmdeck.app.claim'
 const claimSchema = z.object({ commit: z.string(), by: z.string(), at: z.iso.datetime() })
 /**
- * Records the commit of the last deployment and who started it. The record remains even if the deployment fails
- * or is interrupted, so a commit is auto-deployed only once, even if several instances watch the repository.
+ * Records the commit of the last deployment and who started it. The record survives a failed or interrupted
+ * deployment.
+ * This ensures that each commit is auto-deployed only once, even if several Swarmdeck instances watch the repository.
  */
 export type DeployClaim = z.infer<typeof claimSchema>
 export const readDeployClaim = (labels: Readonly<Record<string, string>>): DeployClaim | null =>
@@ -91,7 +92,10 @@ const canarySchema = z.object({
   since: z.iso.datetime(),
   /** Whether the canary's share of traffic increases automatically. */
   grows: z.boolean().default(false),
-  /** The current version's rate of error log lines per minute, before the canary got traffic. Null if unknown. */
+  /**
+   * How many error lines per minute the current version logged before the canary received traffic. Null if
+   * unknown.
+   */
   errorsBefore: z.number().nullable().default(null),
   /** The reason for an automatic traffic rollback, or empty if there was none. */
   wentBack: z.string().default(''),

@@ -6,8 +6,9 @@ import { isTraefik, readProxySettings } from './proxyService.ts'
 const MAX_DEFAULT_REPLICAS = 3
 
 /**
- * Returns one replica per available node, up to `MAX_DEFAULT_REPLICAS`. An app with volumes gets one replica,
- * because it is pinned to a node. So does an app that stores data in files, which tasks cannot share.
+ * Returns one replica per available node, up to `MAX_DEFAULT_REPLICAS`.
+ * An app with volumes gets a single replica, because it is pinned to a node.
+ * An app that stores data in files also gets a single replica, because tasks cannot share those files.
  */
 export const defaultReplicas = (
   nodes: ReadonlyArray<Pick<SwarmNode, 'state' | 'availability'>>,

@@ -19,7 +19,10 @@ export const proxyNetwork = {
 
 export const isTraefik = (image: string): boolean => /(?:^|\/)traefik(?:[:@]|$)/.test(image)
 
-/** Docker Engine 29 rejects the API version used by Traefik before 2.11.31 and 3.6.1, so Traefik finds no services. */
+/**
+ * Traefik releases before 2.11.31 and 3.6.1 use an API version that Docker Engine 29 rejects. Those releases
+ * then find no services.
+ */
 export function isTooOldFor(engineVersion: string, image: string): boolean {
   const [, major, minor, patch] = /traefik:v?(\d+)\.(\d+)(?:\.(\d+))?/.exec(image)?.map(Number) ?? []
   if (major === undefined || minor === undefined || !(parseInt(engineVersion, 10) >= 29)) return false
@@ -56,7 +59,7 @@ export function proxyArgs({ email, staging, redirect, domain }: ProxySettings): 
     '--providers.swarm.endpoint=unix:///var/run/docker.sock',
     '--providers.swarm.exposedByDefault=false',
     `--providers.swarm.network=${proxyNetwork.name}`,
-    // Refresh every second, because Traefik must stop routing to a task within the 2 seconds before Docker stops it.
+    // Traefik has only 2 seconds to stop routing to a task before Docker stops that task, so refresh every second.
     '--providers.swarm.refreshSeconds=1',
     '--providers.providersThrottleDuration=0',
     // Connections to a removed task hang instead of being refused. Time out quickly to try another task.

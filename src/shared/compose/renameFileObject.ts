@@ -4,8 +4,9 @@ import type { NewObjectName, StackSource } from '../model/stack.ts'
 import { setYamlValue } from './setYamlValue.ts'
 
 /**
- * Edits the last merged file that declares the object and leaves all other text unchanged. Returns null if the
- * user has to rename it manually, because the name contains a variable or the version does not support `name`.
+ * Edits only the last Compose file that declares the secret or config. All other text is unchanged.
+ * Returns null if the name contains a variable or the file version does not support `name`.
+ * The user must then rename the object manually.
  */
 export function renameFileObject(
   source: StackSource,

@@ -3,7 +3,10 @@ import { isMap, parseDocument } from 'yaml'
 import type { StackSource } from '../model/stack.ts'
 import { setYamlValue } from './setYamlValue.ts'
 
-/** Returns null if the user must edit the files, for example because services share settings through an anchor. */
+/**
+ * Returns null if the files cannot be edited automatically, for example if services share settings through a
+ * YAML anchor.
+ */
 export const setDnsrr = (source: StackSource, services: readonly string[]): StackSource | null =>
   services.reduce<StackSource | null>((edited, key) => edited && editService(edited, key), source)
 

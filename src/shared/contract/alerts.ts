@@ -40,7 +40,10 @@ export const alertsContract = {
   saveRule: command(alertRule, z.void()),
   removeRule: command(z.object({ id: z.string() }), z.void()),
   addChannel: command(channelDraft, alertChannel, { role: 'admin' }),
-  /** The channel stays assigned to its rules unless `to.rules` is set. Errors: `engine.notFound` */
+  /**
+   * Updates a notification channel. The same alert rules keep using it unless `to.rules` is set. Errors:
+   * `engine.notFound`
+   */
   changeChannel: command(z.object({ id: z.string(), to: channelChange }), z.void(), { role: 'admin' }),
   /** Also removes the channel from all rules. */
   removeChannel: command(z.object({ id: z.string() }), z.void(), { role: 'admin' }),

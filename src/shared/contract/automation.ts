@@ -119,7 +119,10 @@ export const automationContract = {
   /**
    * If `keepId` is set, it becomes the rule's ID, and the rule is saved even if its service or alert does not exist.
    * Only admins may set `keepId`, because the new rule takes over all backups that were made under that rule ID.
-   * Errors: `input.invalid` if an action cannot run automatically or its service or alert does not exist, `engine.conflict` if the id is taken, `connection.readOnly`
+   * Errors:
+   * - `input.invalid` if an action cannot run automatically, or if the service or alert does not exist.
+   * - `engine.conflict` if the ID is taken.
+   * - `connection.readOnly`
    */
   add: command(automationDraft.extend({ keepId: z.uuid().optional() }), automationRule, {
     needs: ({ keepId, actions }) =>

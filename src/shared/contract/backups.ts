@@ -18,11 +18,14 @@ export const backupsContract = {
    * after each response, then ends.
    */
   read: stream('latest', onConnection, backupOverview),
-  /** The newest usable backup of each volume and database, from the last listing of the destinations. Contacts no server. */
+  /**
+   * Returns the newest usable backup of each volume and database. Uses the cached backup lists, so no server is
+   * contacted.
+   */
   newest: query(onConnection, z.array(newestBackup)),
   /**
    * The cluster definitions of all swarms, newest first. Cluster-scoped tokens see only this swarm's definitions.
-   * Unavailable destinations are skipped, unless `destination` names one.
+   * An unavailable destination is skipped, unless the caller requested it in `destination`.
    */
   definitions: query(
     onConnection.extend({ destination: destinationName.optional() }),

@@ -57,7 +57,10 @@ export const connectionsContract = {
   /** Connects all disconnected clusters, a few at a time. Resolves once each has been tried. */
   connectAll: command(z.void(), z.void(), { clusters: 'none', stacks: stackIndependent }),
   disconnect: command(byId, z.void(), connectionAccess),
-  /** Supplies the secret after `ssh.secretNeeded` or `ssh.passphraseNeeded` and connects. `hop` is described in `setup.provideSecret`. */
+  /**
+   * Connects with the given secret after an `ssh.secretNeeded` or `ssh.passphraseNeeded` error. For `hop`, see
+   * `setup.provideSecret`.
+   */
   provideSecret: command(
     byId
       .extend({

@@ -12,7 +12,7 @@ export interface Needs<I extends Schema = Schema> {
 interface StackInputRule<I extends Schema> {
   /** Returns the objects that must belong to the token's stacks. */
   about(input: z.output<I>): StackResources
-  /** If true, objects that other stacks also use are rejected, as they are for commands. */
+  /** If true, the call is checked like a command: it is rejected if other stacks also use the object. */
   readonly toChange?: boolean
 }
 interface StackOutputRule<I extends Schema, O extends Schema> {
@@ -22,7 +22,7 @@ interface StackOutputRule<I extends Schema, O extends Schema> {
 /** Defines who may call a method, and which parts of the response a token may see. */
 export interface Rules<I extends Schema = Schema, O extends Schema = Schema>
   extends AccessRequirement, Needs<I> {
-  /** Filters a response that covers several clusters or that some roles may see only in part. */
+  /** Removes the parts of a response that the caller may not see, based on the caller's role and clusters. */
   show?(response: z.output<O>, access: Access): z.output<O>
   /** Rules for tokens that are limited to specific stacks. If omitted, such tokens are rejected. See `stackRules.ts`. */
   readonly stacks?:

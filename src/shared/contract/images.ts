@@ -11,8 +11,8 @@ export const imagesContract = {
    */
   read: stream('latest', onConnection.extend({ sizes: z.boolean().default(false) }), imageInventory),
   /**
-   * Finds newer versions of these images, emitting again after each registry response. Checks at most once a
-   * day, only for version-like tags, and uses the saved registry credentials.
+   * Finds newer versions of these images, using the saved registry credentials. Emits after each registry response.
+   * Only tags that look like version numbers are checked, at most once a day.
    */
   newer: stream(
     'latest',

@@ -49,8 +49,10 @@ export const nodesContract = {
   /** Sets a custom endpoint for the node. It is saved only if a test confirms that it reaches this node. */
   setLink: command(node.extend({ endpoint }), nodeLink, admin),
   /**
-   * Sets the node's SSH credentials. Connects directly first, then through the connected manager, and saves the route
-   * only if it reaches this node. If the secret is omitted, the saved secret for the same account is used.
+   * Sets the node's SSH credentials. Tries a direct connection first, and then uses the connected manager as a
+   * jump host.
+   * The route is saved only if it reaches this node. If the secret is omitted, the saved secret for the account
+   * is used.
    */
   setLogin: command(node.extend({ login: sshHop }), nodeLink, admin),
   /** Removes the node's custom route, so the default routes are tried again. */

@@ -33,7 +33,10 @@ export const setupContract = {
   remove: command(byId, z.void(), admin),
   /** Emits the full setup on every change. */
   watch: stream('latest', byId, setup, admin),
-  /** Checks the servers (all by default) and their connectivity. Returns immediately; `watch` has the results. */
+  /**
+   * Starts checking the servers (all by default) and their connectivity. Returns immediately. Use `watch` to
+   * get the results.
+   */
   check: command(byId.extend({ machineIds: z.array(z.string()).optional() }), z.void(), admin),
   stopChecking: command(byId, z.void(), admin),
   /**

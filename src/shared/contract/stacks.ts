@@ -124,7 +124,10 @@ export const stacksContract = {
     z.object({ revision: z.number().int().nullable(), services: z.array(serviceDrift) }),
     { stacks: scopedByField('stack') },
   ),
-  /** Renders the live stack and the result of these files in the same format, so they can be diffed. */
+  /**
+   * Renders the running stack and the stack that these files define in the same format, so that they can be
+   * diffed.
+   */
   written: query(onStack.extend({ source: stackSource }), z.object({ live: z.string(), files: z.string() }), {
     stacks: { about: (input) => [...toStackResources('stack', input.stack), ...variablesIn(input)] },
   }),

@@ -49,6 +49,9 @@ export const standaloneContract = {
     z.object({ id: z.string(), files: z.number().int(), bytes: z.number().int() }),
     { needs: ({ folder }) => (folder === undefined ? { clusters: 'none' } : { role: 'admin' }) },
   ),
-  /** Lists the variables that the files passed to `hold` use, but that neither the files nor the host define. */
+  /**
+   * Lists the undefined variables in the files that were uploaded with `hold`. A variable can be defined in the
+   * files or on the host.
+   */
   unset: query(onConnection.extend({ project: stackName, held: z.string().min(1) }), z.array(z.string())),
 }

@@ -10,7 +10,10 @@ import { isIn, canUseResource, ownersOf, toStackResources, type OwnStacks } from
 
 const name = z.string().trim().min(1, 'Enter a name.').max(100)
 
-/** Keeps the volumes that the token's stacks created or mount, and hides other services and containers. */
+/**
+ * Keeps only the volumes that are created or mounted by stacks that the token can access. Hides any other
+ * services and containers that use those volumes.
+ */
 function filterVolumes(
   all: VolumeInventory,
   own: OwnStacks,

@@ -13,7 +13,10 @@ const STANDARD_PORTS = new Set([1433, 3306, 5432, 6379, 11_211, 27_017])
 export const isDatabase = ({ image, labels }: ImageAndLabels): boolean =>
   databaseKindOf(image, labels) !== null || OTHER_IMAGES.test(image)
 
-/** A standard port counts for any image, because custom builds and connection poolers use these ports too. */
+/**
+ * A standard database port is recognized regardless of the image, because custom builds and connection poolers
+ * use the same ports.
+ */
 export const isDatabasePort = (service: ImageAndLabels, target: number): boolean =>
   STANDARD_PORTS.has(target) || isDatabase(service)
 

@@ -48,7 +48,10 @@ const retainedDatabaseSchema = z.object({
   data: storedData,
   others: z.array(storedData),
 })
-/** Describes a removed database whose data was kept. Stored as a label on the password secret, which the data still requires. */
+/**
+ * Describes a database that was removed without deleting its data. The password secret is still needed for that
+ * data, so this record is stored as a label on the secret.
+ */
 export type RetainedDatabase = z.infer<typeof retainedDatabaseSchema>
 export const readRetainedDatabase = (labels: Labels): RetainedDatabase | null =>
   parseJsonLabel(retainedDatabaseSchema, labels[retainedLabelKey])

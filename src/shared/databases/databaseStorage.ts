@@ -23,7 +23,10 @@ const COPIED_IMAGES: Readonly<Record<DatabaseKind, readonly string[]>> = {
   mongodb: ['mongodb', 'mongodb-community-server', 'percona-server-mongodb'],
   redis: [],
 }
-/** Docker Hub accounts that publish official or derived images. Not checked for other registries, which may be mirrors. */
+/**
+ * Docker Hub accounts that publish official database images or variants of them. On other registries, the
+ * account is not checked, because they may be mirrors.
+ */
 const HUB_ACCOUNT = /^(?:library|amd64|arm64v8|arm32v\d|postgis|pgvector|ankane|tensorchord|redis|valkey)$/
 /** Vendors whose images have the official names but different entrypoints and data folders. */
 const OTHER_VENDOR = /(?:^|\/)(?:bitnami\w*|linuxserver|supabase|chainguard|dhi\.io)\//
@@ -164,7 +167,8 @@ const specRecord = z.object({
 /**
  * Returns null if the service is not a database.
  * @param spec a service spec of the Docker API
- * @param imageConfig from the inspected image. Without it, the layout of the official image with that tag is assumed.
+ * @param imageConfig the configuration of the inspected image. If it is missing, the paths of the official
+ * image with the same tag are assumed.
  */
 export function databaseStorage(
   spec: unknown,

@@ -47,7 +47,10 @@ export const rulePreview = z.object({
   week: z.number().int(),
   /** The source of the counts, such as `past alerts`. */
   basis: z.string(),
-  /** For a metric rule, the node that would have fired most often in those 7 days. Null if there is no data. */
+  /**
+   * For a metric rule, the node that would have triggered the most alerts in the last 7 days. Null if there is
+   * no data.
+   */
   highest: z
     .object({ name: z.string(), times: z.array(z.number()), percents: z.array(z.number().nullable()) })
     .nullable(),

@@ -26,7 +26,7 @@ export type RelayMessage = z.infer<typeof relayMessage>
 export const alwaysOnMove = z.object({
   connectionId: z.string(),
   name: z.string(),
-  /** True if the host already has the cluster, in which case only missing items are moved. */
+  /** True if the cluster was already added to the always-on host. Only the missing items are then moved. */
   isThere: z.boolean(),
   /** Names of the rules that will run on the host instead of this computer. */
   rules: z.array(z.string()),
@@ -49,7 +49,10 @@ export const alwaysOnMove = z.object({
   keptAlertRules: z.array(z.string()),
   /** Whether any channel will be notified if a rule fails on the host. */
   notifies: z.boolean(),
-  /** If the value is `hostHasOwn` or `local`, the heartbeat stays on this computer. */
+  /**
+   * The heartbeat is not moved if the always-on host already has a different one (`hostHasOwn`) or if the URL
+   * points to this computer (`local`).
+   */
   heartbeat: z.enum(['none', 'moves', 'hostHasOwn', 'local']),
   /** Whether passwords are copied. */
   passwords: z.boolean(),

@@ -158,7 +158,10 @@ export const app = z.object({
       since: z.iso.datetime(),
       /** Whether `percent` increases automatically in steps. */
       grows: z.boolean(),
-      /** The current version's error lines per minute before the canary received traffic. Null if unknown. */
+      /**
+       * How many error lines per minute the current version logged before the canary received traffic. Null if
+       * unknown.
+       */
       errorsBefore: z.number().nullable(),
       /** Why traffic was automatically moved off the canary. Empty if it was not. */
       wentBack: z.string(),

@@ -44,7 +44,10 @@ export const previewSettings = z.object({
     .default({}),
   /** Names of the app variables that previews inherit. Sharing is opt-in, because any variable can hold production credentials. */
   shared: names.default([]),
-  /** Kept for compatibility: `sharedData` adds to `shared`, and `withheld` removes from it. */
+  /**
+   * Legacy fields. Variables in `sharedData` are treated as part of `shared`. Variables in `withheld` are
+   * excluded from `shared`.
+   */
   withheld: names.default([]),
   sharedData: names.default([]),
   /** Previews get these secrets and networks, and no others. */

@@ -46,7 +46,7 @@ const ruleTrigger = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('schedule'),
     ...schedule.shape,
-    /** If true, the rule runs once to catch up if it was due while Swarmdeck was not running. */
+    /** If true, the rule runs once to make up for any runs that it missed while Swarmdeck was stopped. */
     catchUp: z.boolean().default(true),
     /** Removes the rule after its first successful run. */
     once: z.boolean().optional(),
@@ -58,7 +58,10 @@ const ruleTrigger = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('commit') }),
 ])
 
-/** The last handled alert. It needs both an ID and a time, because IDs are reused after deletion and clocks can go back. */
+/**
+ * Identifies the last alert that the rule handled. An ID alone is not enough, because deleted IDs are reused. A
+ * time alone is not enough, because clocks can go back.
+ */
 const alertCursor = z.object({ id: z.number().int(), since: z.iso.datetime() })
 export type AlertCursor = z.infer<typeof alertCursor>
 
@@ -102,7 +105,10 @@ export const automationRule = z.object({
   by: z.string(),
   /** The user who last edited, enabled or disabled the rule. If set, this user is the rule's owner. */
   changedBy: z.string().optional(),
-  /** The owner's token. Null if the owner used no named token; missing in rules stored by earlier releases. */
+  /**
+   * The ID of the access token of the rule's owner. Null if the owner did not use a named token. Earlier
+   * releases did not store this field.
+   */
   tokenId: z.string().nullable().optional(),
   /** True if the rule is defined by service labels and must be changed there. */
   fromLabels: z.boolean().default(false),

@@ -108,7 +108,10 @@ export const backupManifest = z.object({
    * earlier backup is deleted.
    */
   earlierTest: restoreTest.optional(),
-  /** If the user confirmed a drop in size, the creation time of the smaller backup. Copied to each later backup. */
+  /**
+   * The creation time of a backup whose smaller size the user confirmed as expected. Each later backup inherits
+   * this value.
+   */
   sizeAcceptedAt: z.iso.datetime().optional(),
 })
 export type BackupManifest = z.infer<typeof backupManifest>

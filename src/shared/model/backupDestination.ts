@@ -67,7 +67,10 @@ export const destinationDraft = z.object({
   secretKey: z.string().trim().max(1000).optional(),
   /** Encrypts future backups. It cannot be changed, because existing backups depend on it. */
   passphrase: z.string().min(8, 'Use at least 8 characters.').max(1000).optional(),
-  /** Rejects a location without encrypted backups, such as a mistyped folder, before anything is written to it. */
+  /**
+   * If true, the destination must already contain encrypted backups. This catches a mistyped folder before
+   * anything is written to it.
+   */
   requireBackups: z.boolean().optional(),
 })
 export type DestinationDraft = z.infer<typeof destinationDraft>

@@ -62,7 +62,10 @@ export const dataWithBackups = clusterData.extend({
   ]),
   /** Explains the problem in one or two sentences. Null if there is none. */
   why: z.string().nullable(),
-  /** If the backups come from another swarm, its name, which may be the same as this cluster's. Otherwise null. */
+  /**
+   * The name of the swarm that made the backups, or null if this swarm made them. Another swarm can have the
+   * same name as this one.
+   */
   cluster: z.string().nullable(),
   /** If the backups come from another swarm and record its ID, that ID. */
   otherSwarmId: z.string().optional(),

@@ -1,4 +1,5 @@
-// A cluster definition holds everything except the data that is needed to recreate a swarm or one of its stacks.
+// A cluster definition holds the configuration needed to recreate a swarm or a stack. It does not include
+// volume or database data.
 // New fields must be optional. Any other change requires a new `format`.
 import { z } from 'zod'
 import { transferredRevision } from './alwaysOn.ts'
@@ -36,7 +37,10 @@ const savedService = savedObject.extend({
 })
 export type SavedService = z.infer<typeof savedService>
 
-/** `value` is in base64. It is null if it was not saved, or if `spec.Driver` provides it. */
+/**
+ * `value` is the secret in base64. It is null if the secret value was not backed up or comes from a secret
+ * driver.
+ */
 const savedSecret = savedObject.extend({ value: z.string().nullable() })
 export type SavedSecret = z.infer<typeof savedSecret>
 

@@ -13,8 +13,8 @@ export const databaseStorage = z.object({
   dumped: z.boolean(),
   whyNotDumped: z.string().nullable(),
   /**
-   * The volume whose data is in the dump, so its files need no separate backup. Null if the service has several
-   * tasks, because a dump reads from only one task.
+   * The volume that the database dump covers. This volume needs no separate file backup.
+   * Null if the service has several tasks, because a dump reads from only one task.
    */
   dumpedVolume: z.string().nullable(),
   /** The data folder in the container. */
@@ -23,7 +23,10 @@ export const databaseStorage = z.object({
   mount: dataMount.nullable(),
   /** The target of `mount`, or the path where a volume must be mounted. */
   mountAt: z.string(),
-  /** A mount above the data folder. No data reaches it, because an anonymous volume is mounted inside it. */
+  /**
+   * A mount at a parent of the data folder. It receives no data, because an anonymous volume is mounted inside
+   * it.
+   */
   hiddenMount: dataMount.nullable(),
   /** If `mount` is null, explains why and names the path to mount. */
   whyNoMount: z.string().nullable(),

@@ -1,4 +1,4 @@
-// The parts of a cluster definition that contain no secrets, and that the pages may therefore show.
+// The parts of a cluster definition that contain no secrets and are safe to show in the UI.
 import { z } from 'zod'
 import { fileProblem } from './backup.ts'
 
@@ -45,7 +45,7 @@ export const definitionSummary = definitionManifest.extend({
   destination: z.string(),
   path: z.string(),
   fileProblem: fileProblem.optional(),
-  /** The number of its data backups and images that are no longer at the destination. */
+  /** How many of the data backups and images that this definition refers to are missing from the destination. */
   lostCount: z.number().int(),
 })
 export type DefinitionSummary = z.infer<typeof definitionSummary>

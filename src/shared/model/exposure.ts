@@ -31,7 +31,7 @@ export type ExposureFinding = z.infer<typeof exposureFinding>
 export const exposureReview = z.object({
   /** Serious findings come first. */
   findings: z.array(exposureFinding),
-  /** Nodes for which at least one check has no result. They may have further findings. */
+  /** Nodes that could not be fully checked. They may have problems that are not listed. */
   unchecked: z.array(named.extend({ reason: z.string() })),
   /** Whether node checks are running. */
   checking: z.boolean(),

@@ -6,9 +6,10 @@ import { nodeReadStatus } from './volume.ts'
 const bytes = z.number().min(0)
 
 /**
- * Why an image must be kept on a node. `running`: a container uses it. `starting`: a task is about to use it and
- * may still be pulling. `present` and `previous`: it is a service's current or previous image, so any node may
- * need it.
+ * Why an image must be kept on a node:
+ * - `running`: a container uses the image.
+ * - `starting`: a task is about to use the image and may still be pulling it.
+ * - `present`, `previous`: it is a service's current or previous image, so any node may need it.
  */
 export const imageUse = z.object({
   kind: z.enum(['running', 'starting', 'present', 'previous']),
@@ -45,7 +46,7 @@ export const nodeImage = z.object({
   endedContainers: z.array(z.string()),
   /** When a task was last seen using the image on any node. Null if never. */
   lastUsedAt: z.string().nullable(),
-  /** False if the image was built or loaded locally, in which case it cannot be pulled again. */
+  /** False if the image was built or loaded locally. Such an image cannot be pulled again. */
   pulled: z.boolean(),
 })
 export type NodeImage = z.infer<typeof nodeImage>

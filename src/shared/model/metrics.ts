@@ -24,7 +24,10 @@ export const nodeMetrics = z.object({
   diskTotal: bytes.nullable(),
   networkIn: perSecond.nullable(),
   networkOut: perSecond.nullable(),
-  /** The share of the last 10 s in which a process waited for the resource. Null if the kernel lacks PSI. */
+  /**
+   * How much of the last 10 seconds processes spent waiting for each resource. Null if the kernel has no
+   * pressure stall information (PSI).
+   */
   pressure: z.object({ cpu: z.number(), memory: z.number(), io: z.number() }).nullable(),
   uptimeSeconds: z.number().nullable(),
 })

@@ -22,8 +22,10 @@ export const serviceRelocation = z.object({
   /** The number of the service's tasks on the node. */
   tasks: z.number().int(),
   /**
-   * `moves`, `partly`, `nowhere`: all, some or none of the tasks can be rescheduled. `ends`: they are not replaced,
-   * as with a global service. `finishes`: they belong to a job and keep running on this node.
+   * What happens to the tasks:
+   * - `moves`, `partly`, `nowhere`: all, some or none of them can be rescheduled.
+   * - `ends`: they stop and are not replaced, as with a global service.
+   * - `finishes`: they belong to a job and keep running on this node.
    */
   fate: z.enum(['moves', 'partly', 'nowhere', 'ends', 'finishes']),
   /** Hostnames of the eligible nodes, starting with those that have capacity. */
@@ -128,8 +130,9 @@ export const operation = z.object({
   /** Empty if Docker performs the whole change in one step. */
   steps: z.array(operationStep),
   /**
-   * What canceling does. `detach`: Docker continues, and Swarmdeck stops tracking it. `stop`: Swarmdeck runs the
-   * steps itself and skips the remaining ones.
+   * What happens if the user cancels the operation:
+   * - `detach`: Docker continues the change, and Swarmdeck stops tracking it.
+   * - `stop`: Swarmdeck skips the remaining steps. Used if Swarmdeck runs the steps itself.
    */
   ending: z.enum(['detach', 'stop']),
   /** The current activity or the outcome, in one clause. */

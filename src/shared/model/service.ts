@@ -192,8 +192,8 @@ export const isJob = (service: Pick<Service, 'mode'>): boolean =>
   service.mode.kind === 'replicated-job' || service.mode.kind === 'global-job'
 
 /**
- * Marks a service that Swarmdeck has run as a job. Such a service is first recognized by having 0 replicas, but the
- * first run changes its replica count.
+ * Marks a service that Swarmdeck has run as a job. Before its first run, such a service is recognized by having
+ * 0 replicas. That run changes the replica count, so this label is needed afterward.
  */
 export const RUN_ONCE_LABEL = 'swarmdeck.run-once'
 

@@ -77,8 +77,11 @@ export const shareProfile = z.object({
 export type ShareProfile = z.infer<typeof shareProfile>
 
 /**
- * The test result for one node. `read-only`: mounted and readable, but not writable. `no-client`: the node cannot
- * mount this type of share. `silent`: no response on the server’s port. `no-image`: the test image is unavailable.
+ * The result of testing a share on one node:
+ * - `read-only`: the share is mounted and readable, but not writable.
+ * - `no-client`: the node cannot mount this type of share.
+ * - `silent`: the server's port is not responding.
+ * - `no-image`: the test image is unavailable.
  */
 export const mountOutcome = z.enum([
   'ok',

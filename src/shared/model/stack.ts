@@ -55,7 +55,8 @@ export function lastReadFromGit(
   const readAt = (origin: GitOrigin): string => origin.readAt ?? ''
   const latest = origins.reduce((found, each) => (readAt(each) > readAt(found) ? each : found))
   if (latest.readAt !== undefined) return latest
-  // Older releases did not record `readAt`, so skip rollbacks by finding commits that had already been deployed.
+  // Older releases did not record `readAt`. Treat a revision as a rollback, and skip it, if an older revision
+  // has the same commit.
   return origins.find(({ commit }, at) => origins.slice(at + 1).every((older) => older.commit !== commit))
 }
 
@@ -179,7 +180,10 @@ export const adaptation = z.object({
   way: z.string().nullable(),
   /** Input for the selected alternative, such as an image name. */
   text: z.string().nullable(),
-  /** For a `build` key, the values that prefill the image build form, with variables expanded. `context` is as written in the file. */
+  /**
+   * Initial values for the image build form, taken from the service's `build` section. Variables are expanded.
+   * `context` is as written in the file.
+   */
   build: z
     .object({
       /** The image name from `text`, normalized for Docker. */
@@ -265,7 +269,6 @@ export const newObjectName = z.object({
 })
 export type NewObjectName = z.infer<typeof newObjectName>
 
-/** A problem that blocks a deploy, or something the user should know beforehand. */
 /** A service's key in the Compose file, and some of its container ports. */
 export const servicePorts = z.object({
   service: z.string().max(255),
@@ -273,6 +276,7 @@ export const servicePorts = z.object({
 })
 export type ServicePorts = z.infer<typeof servicePorts>
 
+/** A problem that blocks a deploy, or something the user should know before deploying. */
 export const planFinding = z.object({
   severity: z.enum(['error', 'warning', 'note']),
   /** For example, `plan.networkMissing`, `plan.portTaken`, `plan.noNodeFits`. */
@@ -312,7 +316,7 @@ export const stackPlan = z.object({
   findings: z.array(planFinding),
   /** True if an error in `findings` prevents the deploy. */
   blocked: z.boolean(),
-  /** Services that the deploy would separate from their data. If there are any, the deploy requires `acceptDataLoss`. */
+  /** Services that would lose access to their data. If there are any, the deploy requires `acceptDataLoss`. */
   dataRisks: z.array(dataRisk).optional(),
   prune: z.boolean(),
   resolveImage,
@@ -346,7 +350,10 @@ export type StackRevision = z.infer<typeof stackRevision>
 /** The differences between a live service and its last deploy by Swarmdeck. */
 export const serviceDrift = z.object({
   service: z.string(),
-  /** `now` is the live value. `after` is the deployed value, or null if it was unset or is unknown. */
+  /**
+   * `now` is the current value. `after` is the value from the last deploy, or null if that value was unset or
+   * is unknown.
+   */
   fields: z.array(planField),
 })
 export type ServiceDrift = z.infer<typeof serviceDrift>

@@ -20,8 +20,12 @@ export type TemplateField = z.infer<typeof templateField>
 /** Who can access the app right after it is deployed, and what the user should do first. */
 export const firstVisit = z.object({
   /**
-   * `login`: needs a password from the form. `firstVisitor`: the first visitor creates the admin. `defaultLogin`: has a
-   * publicly known password. `open`: anyone can use it or register. `none`: publishes nothing. `unknown`: from a catalog.
+   * - `login`: the app requires a password from the template form.
+   * - `firstVisitor`: the first visitor creates the admin account.
+   * - `defaultLogin`: the app has a publicly known password.
+   * - `open`: anyone can use the app or register.
+   * - `none`: the app publishes nothing.
+   * - `unknown`: the template comes from a catalog.
    */
   access: z.enum(['login', 'firstVisitor', 'defaultLogin', 'open', 'none', 'unknown']),
   note: z.string().min(1),

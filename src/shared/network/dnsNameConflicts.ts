@@ -15,7 +15,7 @@ export interface SharedName {
 }
 
 /**
- * Names shared within one stack are ignored, because its file must have declared them on purpose.
+ * Ignores names that are shared within a single stack, because the stack file must have declared them on purpose.
  * @param idOf resolves a network to its ID, since services can also refer to it by name
  */
 export function sharedNames(

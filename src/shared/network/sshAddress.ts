@@ -156,8 +156,9 @@ function validate(
 }
 
 /**
- * Moves a user, port or key path entered in `host` to its own field, for an endpoint and its jump hosts. Input
- * that is invalid or conflicts with another field is left for the schema to reject.
+ * If the user typed a username, port or key path into `host`, moves each value to its proper field. This also
+ * applies to jump hosts.
+ * Invalid or conflicting input is left unchanged, so that the schema rejects it.
  */
 export function splitAddresses(input: unknown): unknown {
   if (!isRecord(input)) return input

@@ -37,8 +37,8 @@ export class Credit {
 }
 
 /**
- * Sends items as credit allows until the source ends, fails (rejects) or is aborted (rejects with `cancelled`).
- * Items read before an end or failure are sent first. The source's iterator is always closed.
+ * Sends items as credit allows, until the source ends. Rejects if the source fails, or with `cancelled` on abort.
+ * If the source ends or fails, the items already read are sent first. The source's iterator is always closed.
  */
 export async function deliver<T>(
   source: AsyncIterable<T> | CoalescedSource<T>,

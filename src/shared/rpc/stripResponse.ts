@@ -23,7 +23,10 @@ export function stripResponse({ name, method }: NamedMethod, response: unknown):
 
 /** A batch takes about 20 ms. */
 const BATCH_SIZE = 2_000
-/** Caches, per method, the immutable list items that are known to need no stripping. */
+/**
+ * For each method, remembers the immutable list items that have no extra fields, so that they are not checked
+ * again.
+ */
 const cleanItems = new WeakMap<Method, WeakSet<object>>()
 
 /** Yields to the event loop between batches of a long list. The items of a frozen list are assumed to be immutable. */

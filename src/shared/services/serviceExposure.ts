@@ -1,4 +1,4 @@
-// Finds the exposure of one service. The exposure review, stack plans and previews share these checks.
+// Checks what a service exposes to outsiders. The exposure review, stack plans and previews all use these checks.
 import { isTraefik } from '../apps/proxyService.ts'
 import { DATABASE_PORT_FIX, DATABASE_PORT_RISK, isDatabasePort } from '../databases/databasePorts.ts'
 import type { ExposureFinding } from '../model/exposure.ts'
@@ -10,11 +10,11 @@ type ExposureFacts = Pick<Service, 'mountsDockerSocket' | 'plainPasswords'>
 export type ExposedService = Pick<Service, 'name' | 'image' | 'labels' | 'ports'> & ExposureFacts
 
 export interface Exposure extends Pick<ExposureFinding, 'kind' | 'serious' | 'title' | 'reason' | 'fix'> {
-  /** The affected ports, variables or objects. A dismissed finding returns if it gains a subject. */
+  /** The affected ports, variables or objects. If an entry is added, a dismissed finding is shown again. */
   readonly subjects: readonly string[]
 }
 
-/** Variables that each official image also reads from the file named by `VARIABLE_FILE`. */
+/** For each official image, the variables that have a `_FILE` variant, which reads the value from a file. */
 const FILE_VARIABLES = new Map([
   ['postgres', ['POSTGRES_PASSWORD']],
   ['mysql', ['MYSQL_ROOT_PASSWORD', 'MYSQL_PASSWORD']],

@@ -113,7 +113,10 @@ export function readSetting(
   }
 }
 
-/** Unlike other settings, an empty variable or label is different from an unset one. */
+/**
+ * For environment variables and labels, an empty value differs from an unset value. For other settings, the two
+ * are equal.
+ */
 export const isSameSetting = (
   { field }: { readonly field: SettingField },
   one: unknown,

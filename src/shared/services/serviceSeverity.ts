@@ -1,4 +1,4 @@
-// The single source of a service's severity for lists, findings, alerts, badges and the REST API.
+// Computes how severe a service's problem is. Lists, findings, alerts, badges and the REST API all use this result.
 import { isJob, type Service } from '../model/service.ts'
 
 /** Returns null if the service is healthy or in an intentional transition. */

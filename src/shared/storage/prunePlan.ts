@@ -6,7 +6,10 @@ import { shellLine } from '../text/shellQuote.ts'
 export interface PruneOptions {
   /** `untagged` removes only images left over from builds. */
   readonly images: 'unused' | 'untagged' | 'none'
-  /** Also removes images that no task is known to have used, or that are not in any registry. */
+  /**
+   * If true, also removes images that are riskier to delete: images with no record of use by a task, and images
+   * that are not in any registry.
+   */
   readonly uncertain: boolean
   readonly buildCache: boolean
   /** Exited task containers. */
@@ -157,7 +160,7 @@ function decideContainer(
   return options.containers ? remove('includes its logs') : keep('exited containers are not selected')
 }
 
-/** @param keptContainers maps the ID of each exited container that is kept to its name */
+/** @param keptContainers the names, by ID, of the exited containers that the prune does not remove */
 function decideImage(
   image: NodeImage,
   keptContainers: ReadonlyMap<string, string>,

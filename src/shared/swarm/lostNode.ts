@@ -1,4 +1,4 @@
-// Relates services with local data to the nodes that they have lost.
+// Finds the services whose local data is on a lost node.
 import type { SwarmNode } from '../model/node.ts'
 import type { Service } from '../model/service.ts'
 import { meetsConstraints } from './constraintMatch.ts'

@@ -303,9 +303,9 @@ export function assignTasks(
 }
 
 /**
- * Finds what blocks a `start-first` update, in which a new task starts while the old ones are still running.
- * Returns one reason per node that would qualify without the old tasks. Returns null if some node has capacity,
- * or if no node would qualify anyway.
+ * A `start-first` update needs room for a new task while the old tasks are still running.
+ * If only the old tasks prevent this, returns one reason for each node that they block.
+ * Returns null if some node has room, or if no node would qualify even without the old tasks.
  * @param service the new service settings, with the ID of the running service
  */
 export function findStartFirstObstacles(

@@ -96,7 +96,10 @@ export function placementTable(
 const onlyFailedRule = ({ failed }: Candidate): PlacementRule | null =>
   failed.length === 1 ? (failed[0] ?? null) : null
 
-/** The key of a required label that the node lacks. Null if the label has a different value, which is probably intentional. */
+/**
+ * Returns the key of a required label that the node lacks. Returns null if the node has the label with another
+ * value, because that is probably intentional.
+ */
 function missingLabel(candidate: Candidate): string | null {
   const constraint = onlyFailedRule(candidate)?.constraint
   const key = constraint === undefined || constraint.includes('!=') ? null : labelKeyOf(constraint)

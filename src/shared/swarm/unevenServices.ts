@@ -14,9 +14,9 @@ export interface UnevenService {
 }
 
 /**
- * Returns the replicated services that rebalancing would change, most moves first. Services with an update in
- * progress or paused are skipped, because another change would replace the update. So are services with
- * placement preferences, which can be uneven on purpose.
+ * Returns the replicated services that rebalancing would change. Services with the most tasks to move come first.
+ * Skips services with a running or paused update, because rebalancing would replace that update.
+ * Also skips services with placement preferences, because they can be uneven on purpose.
  * @param tasks the live tasks of all services
  */
 export function unevenServices(
@@ -56,7 +56,7 @@ function hasColocatedTasks(tasks: readonly Task[]): boolean {
 }
 
 /**
- * Counts a service's tasks on each node that runs one or could take one now.
+ * Counts a service's tasks per node. Nodes with no task are included if they could accept one now.
  * @param tasks the tasks of this service
  * @param loads the reservations of all services
  */

@@ -1,4 +1,5 @@
-// Quoting for command lines that people paste: POSIX shells, the docker CLI's own word splitter, and its CSV flags.
+// Quotes arguments in commands that users copy. Supports POSIX shells, and flags that the Docker CLI parses as
+// words or CSV.
 
 /** Quotes an argument for a POSIX shell, unless it has no special characters. */
 export function shellQuote(word: string): string {

@@ -95,7 +95,7 @@ export interface FakeLink {
 
 export const lostConnection = new AppError('rpc.disconnected', 'The connection was lost.')
 
-/** Connects the desktop app to the always-on host. On both, every connection test reports the same swarm ID. */
+/** Connects the desktop app to the always-on host. Connection tests report the same swarm ID in both instances. */
 export async function attach(desktop: Instance, host: Instance): Promise<FakeLink> {
   const link: FakeLink = { error: null, attempts: 0, intercept: () => {} }
   const { handlers, context } = host.app

@@ -1,4 +1,4 @@
-// For tests: the services and volumes of a three-node swarm, as a backup reads them.
+// Sample services and volumes of a three-node swarm, in the format that the backup code reads.
 import { databaseStorage } from '../../shared/databases/databaseStorage.ts'
 import { AppError } from '../../shared/errors.ts'
 import type { Service } from '../../shared/model/service.ts'

@@ -134,7 +134,7 @@ export function createFakeJobNode([program = 'sh', ...flags]: readonly string[] 
     workerId: (): string => readFileSync(at('swarmdeck.lock', 'who'), 'utf8').split(' ')[0] ?? '',
     close: (): void => {
       guard?.kill('SIGKILL')
-      // Kill the job, because it would keep running for minutes if it is in its trial period.
+      // Kill the job. Otherwise it could wait for minutes for its change to be committed.
       shell(
         `${processFunctions}\nwork=$(cat "$dir/worker" 2>/dev/null); ! lives "$work" || kill -KILL "\${work%% *}"`,
       )

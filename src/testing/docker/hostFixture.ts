@@ -1,4 +1,5 @@
-// Test helpers for connection dependencies with an isolated home directory, and for hosts on a test SSH server.
+// Test helpers that create connection dependencies with an isolated home directory. Also creates hosts that
+// connect to a test SSH server.
 import type { TransportDeps } from '../../main/core/endpoints/transportDeps.ts'
 import { endpointAt, type SshServer } from './sshServerFixture.ts'
 import type { Host } from '../../main/core/hosts/host.ts'
@@ -7,7 +8,7 @@ import { openHost } from '../../main/core/hosts/openHost.ts'
 export const localDeps = (folder: string): TransportDeps => ({
   homeDir: folder,
   env: { PATH: process.env['PATH'] },
-  // Report macOS as Linux, because tests use the local shell as a node's shell, which Swarmdeck allows only on Linux.
+  // Pretend that macOS is Linux. Tests run node commands in the local shell, and Swarmdeck allows that only on Linux.
   platform: process.platform === 'darwin' ? 'linux' : process.platform,
   dataDir: folder,
   log: () => {},

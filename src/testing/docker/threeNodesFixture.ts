@@ -50,7 +50,10 @@ export interface ThreeNodes {
   readonly store: Store
   readonly folder: string
   readonly engines: ReadonlyMap<string, FakeEngine>
-  /** Maps a `Host.address` to a node (optionally requiring a one-time code), an error, or a host that hangs. */
+  /**
+   * Defines what happens when a test connects to each address: it reaches a node, fails with an error, or hangs
+   * (`silent`). A node can require a one-time code.
+   */
   readonly machines: Map<string, { nodeId: string; code?: string } | AppError | 'silent'>
   /** Every host that was opened, in order. */
   readonly opened: Array<{ address: string; secrets: EndpointSecrets; host: FakeHost }>

@@ -13,7 +13,10 @@ export class FakeMachines {
   readonly changes: string[] = []
   /** Called with `machine METHOD /path` before each request is handled. */
   onRequest: (request: string) => void = () => {}
-  /** Maps the `x-sender` header of each simulated client to a function that returns whether it is still running. */
+  /**
+   * Simulated clients, keyed by their `x-sender` header. Each function returns whether that client is still
+   * running.
+   */
   readonly #senders = new Map<string, () => boolean>()
   readonly #engines = new Map<string, FakeEngine>()
 

@@ -13,7 +13,7 @@ export async function eventually(check: () => void | Promise<void>, timeoutMs = 
     } catch (error) {
       const elapsed = Date.now() - startedAt
       if (elapsed > timeoutMs) throw error
-      // Most checks start a process, so a long wait polls less often and leaves the CPU to other labs.
+      // Poll less often as the wait gets longer. Most checks start a process, which takes CPU time from other tests.
       await new Promise((resolve) => setTimeout(resolve, Math.min(50 + elapsed / 20, 1000)))
     }
   }

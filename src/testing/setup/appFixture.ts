@@ -26,7 +26,7 @@ import { Setups } from '../../main/features/setup/setups.ts'
 
 export const caller = { via: 'desktop', user: 'ana' } as const
 
-/** Simulates a crash just before or after a setup is saved for the nth time from now, where n is `at`. */
+/** Simulates a crash just before or after the setup is saved. `at` selects which save crashes, counted from now. */
 export interface CrashPoint {
   readonly at: number
   readonly when: 'before' | 'after'

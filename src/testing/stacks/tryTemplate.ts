@@ -132,7 +132,7 @@ function findHealthyTasks(serviceCount: number): string {
   return ids.split('\n').toSorted().join()
 }
 
-/** Requests the URL from the lab's node. Returns null if the response is a page, a redirect or a login prompt. */
+/** Requests the URL from the lab node. Returns null on success, which means a page, a redirect or a login prompt. */
 function checkUrl(url: string): Promise<string | null> {
   const { protocol, host, port, pathname } = new URL(url)
   const options = {

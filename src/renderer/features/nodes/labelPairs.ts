@@ -19,7 +19,7 @@ const changedKeys = (from: Labels, to: Labels): readonly string[] =>
 
 export const sameLabels = (one: Labels, other: Labels): boolean => changedKeys(one, other).length === 0
 
-/** Whether `current` contains all changes between `from` and `wanted`. Other changes are ignored. */
+/** Returns true if every label change from `from` to `wanted` is already present in `current`. */
 export function includesEdit(from: Labels, wanted: Labels, current: Labels): boolean {
   const missing = new Set(changedKeys(current, wanted))
   return changedKeys(from, wanted).every((key) => !missing.has(key))

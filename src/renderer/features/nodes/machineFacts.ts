@@ -10,7 +10,7 @@ export interface MachineFact {
   readonly isWarning: boolean
 }
 
-/** Warn if the free share of the disk is below this ratio. Docker fails unpredictably on a full disk. */
+/** Warn if less than this fraction of the disk is free. Docker fails unpredictably on a full disk. */
 const LOW_DISK_RATIO = 0.1
 /** Warn at this clock skew, because a larger skew can cause problems with certificates and Raft. */
 const MAX_CLOCK_SKEW_MS = 2000

@@ -56,7 +56,7 @@ interface NodeTasksProps {
 
 const MAX_TASK_CELLS = 11
 
-/** Shows a node's task count in a table row, with one cell per task or a bar if there are too many. */
+/** Shows a node's tasks in a table row, with one cell per task. Shows a bar if there are too many tasks. */
 function NodeTasks({ node, tasks }: NodeTasksProps) {
   const label = `Tasks of ${node.hostname}`
   const counts = countPhases(tasks)
@@ -99,7 +99,8 @@ export function nodeColumns(connectionId: string, sortMetrics: ThrottledMetrics)
       id: 'name',
       label: 'Name',
       width: 104,
-      // Add room to avoid truncation: digits are wide, and hostnames often differ only in their last characters.
+      // Make the column wider so that hostnames are not truncated. They often differ only in their last digits,
+      // and digits are wide.
       characters: ({ node }) => node.hostname.length + 2,
       hideable: false,
       sortBy: ({ node }) => node.hostname,
@@ -245,7 +246,7 @@ export function nodeColumns(connectionId: string, sortMetrics: ThrottledMetrics)
 /** Counts only the tasks that are currently on the node. */
 const countRestarts = ({ tasks }: NodeRow): number => tasks.reduce((sum, task) => sum + task.restarts, 0)
 
-/** Shows Docker's message for an unresponsive node, or else the node's health problem. */
+/** Returns Docker's message if the node is not responding. Otherwise returns the node's health problem. */
 export function nodeReason(row: NodeRow): RowReason | null {
   const { status } = statusOfRow(row)
   if (status === 'bad') return row.node.message === '' ? null : { status, text: row.node.message }

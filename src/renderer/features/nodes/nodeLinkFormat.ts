@@ -4,7 +4,7 @@ import type { NodeLink, NodeLinkState, NodeRoute } from '../../../shared/model/n
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import type { LabeledStatus } from '../../ui/status.ts'
 
-/** A node without a route is shown as `None` instead of as failed. */
+/** If Swarmdeck has no route to the node, the status is `None`. This does not count as a failure. */
 export function linkStatus(state: NodeLinkState): LabeledStatus {
   switch (state.state) {
     case 'untested':

@@ -12,11 +12,12 @@ export interface LabelEdit {
   readonly discard: () => void
 }
 
-/** @param liveLabels the node's current labels. The draft is cleared once they contain the user's changes. */
+/** @param liveLabels the node's current labels. When these labels include the user's edits, the draft is cleared. */
 export function useLabelEdit(liveLabels: Labels): LabelEdit {
   const [edit, setEdit] = useState<Pick<LabelEdit, 'pairs' | 'from'> | null>(null)
   const [previousLabels, setPreviousLabels] = useState(liveLabels)
-  // Check only when the node's labels change. Otherwise a half-typed row that matched them would discard the draft.
+  // Compare the draft with the node's labels only when those labels change. Comparing on every keystroke would
+  // discard the draft whenever half-typed input happened to match the labels.
   if (!sameLabels(previousLabels, liveLabels)) {
     setPreviousLabels(liveLabels)
     if (edit !== null && includesEdit(edit.from, labelsOf(edit.pairs), liveLabels)) setEdit(null)

@@ -1,4 +1,5 @@
-// A dialog title with hostnames instead of ids, shown while the preview loads or if it fails.
+// Builds a fallback title for a node action dialog, using hostnames instead of node IDs.
+// The dialog shows this title while the preview is loading or after the preview fails.
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { nodeOf, useClusterSnapshots } from '../../api/cluster.ts'
 import { provisionalTitle } from '../actions/actionLabels.ts'

@@ -1,4 +1,4 @@
-// Lists the operations since Swarmdeck started, each with its log, commands and undo.
+// Lists the operations that have run since Swarmdeck started. Each entry has a log, commands and an Undo button.
 import { Button } from '@mantine/core'
 import { useState } from 'react'
 import { Link } from 'react-router'
@@ -187,7 +187,7 @@ function OperationRow({ operation, cluster }: OperationRowProps) {
 const hasStepsToShow = ({ state, steps }: Operation): boolean => state === 'running' && steps.length > 1
 
 function targetAddress({ connectionId, target, action }: Operation): string {
-  // The setup page shows each server's progress, and links to the cluster when it is done.
+  // These operations open the setup page, which shows each server's progress and then links to the cluster.
   if (action.kind === 'swarm.addMachines' || action.kind === 'swarm.removeMachines')
     return address.setup(action.setup)
   switch (target.kind) {

@@ -1,5 +1,6 @@
-// The tray at the bottom of every page shows running and recently finished operations, and expands to the full
-// list. The main process holds the operations, so they survive navigation and reloads.
+// The tray at the bottom of every page shows running and recently finished operations.
+// The user can expand the tray to see all operations.
+// Operations are stored in the main process, so they survive navigation and reloads.
 import { ActionIcon, Anchor, Button, Tooltip } from '@mantine/core'
 import { useDisclosure } from '@mantine/hooks'
 import { IconChevronDown, IconChevronUp, IconX } from '@tabler/icons-react'
@@ -75,7 +76,10 @@ function Tray({ operations }: { readonly operations: readonly Operation[] }) {
 interface StripItemProps {
   readonly operation: Operation
   readonly now: number
-  /** If true, shows the Open and Undo buttons. The expanded list has its own buttons. */
+  /**
+   * True if the tray is collapsed. Open and Undo are shown only then, because the expanded list has its own
+   * buttons.
+   */
   readonly isCollapsed: boolean
   /** Expands the list, which shows the error details. */
   readonly onOpen: () => void

@@ -26,7 +26,7 @@ export const operationStatus = ({
 
 /** How long a successful operation stays in the collapsed tray. */
 const SUCCESS_VISIBLE_MS = 12_000
-/** How long the latest operation stays in the collapsed tray if it has an Undo button or a URL. */
+/** If the latest operation has an Undo button or a URL, the collapsed tray shows the operation for this long. */
 const ACTIONABLE_VISIBLE_MS = 120_000
 
 /** Parses the last log line of a deploy, such as `Open http://10.0.0.2:8080 (node2)`. */
@@ -37,7 +37,10 @@ export const getDeployedUrl = ({ state, log }: Pick<Operation, 'state' | 'log'>)
 export const needsAttention = (operation: Pick<Operation, 'state' | 'error'>): boolean =>
   ['failed', 'paused', 'rolledBack'].includes(operation.state) || wasInterrupted(operation)
 
-/** Operations that are running, just finished or need attention. Oldest first, so that items do not jump. */
+/**
+ * Returns the operations that are running, have just finished or need attention. The oldest comes first, so
+ * that a new operation does not shift the others.
+ */
 export function selectTrayOperations(operations: readonly Operation[], now: number): readonly Operation[] {
   const latest = operations.reduce<string>(
     (last, { endedAt }) => ((endedAt ?? '') > last ? (endedAt ?? '') : last),
@@ -57,7 +60,7 @@ export function selectTrayOperations(operations: readonly Operation[], now: numb
     .sort((a, b) => (a.startedAt < b.startedAt ? -1 : 1))
 }
 
-/** As in `step 2 of 5`. Null if there is only one step, or if a task count is shown instead. */
+/** Returns text such as `step 2 of 5`. Returns null if the operation has only one step or shows a task count. */
 export function formatCurrentStep({ state, steps, progress }: Operation): string | null {
   const stepIndex = steps.findIndex((step) => step.state === 'running')
   const hasTaskCount = progress !== null && progress.total > 0

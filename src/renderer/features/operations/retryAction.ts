@@ -2,7 +2,7 @@
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 
-/** Whether Swarmdeck exited during the operation. Such operations are listed again after a restart. */
+/** Returns true if Swarmdeck exited during the operation. Interrupted operations reappear after a restart. */
 export const wasInterrupted = ({ error }: Pick<Operation, 'error'>): boolean =>
   error?.details?.['cutOff'] === true
 

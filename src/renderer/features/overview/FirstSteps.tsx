@@ -1,4 +1,4 @@
-// Getting started in a new cluster: deploy a stack, an app or a small sample service.
+// Helps the user get started in a new cluster by deploying a stack, an app or a small sample service.
 import { Button } from '@mantine/core'
 import { IconExternalLink } from '@tabler/icons-react'
 import type { ReactNode } from 'react'
@@ -73,7 +73,10 @@ export function FirstSteps({ state }: { readonly state: ClusterSnapshot }) {
   )
 }
 
-/** Repeats the result of the setup's network test, because the wizard closes as soon as it finishes. */
+/**
+ * Shows the result of the network test that ran during setup. The wizard closes too quickly for the user to
+ * read the result there.
+ */
 function SetupResult({ connectionId }: { readonly connectionId: string }) {
   const test = useOperations()
     .find(

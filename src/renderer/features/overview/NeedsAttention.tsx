@@ -1,4 +1,4 @@
-// Lists the cluster's health findings, most severe first, each with its cause, remedy and a link.
+// Lists the cluster's health problems, most severe first. Each row has a cause, a suggested fix and a link.
 import { Button } from '@mantine/core'
 import { useDisclosure } from '@mantine/hooks'
 import { Link } from 'react-router'

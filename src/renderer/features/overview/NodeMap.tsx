@@ -1,4 +1,4 @@
-// Shows the quorum and a tile with the tasks of each node.
+// Shows one tile for the manager quorum and one tile per node. A node's tile shows its tasks.
 import { useMemo } from 'react'
 import { Link } from 'react-router'
 import type { Task } from '../../../shared/model/task.ts'
@@ -14,7 +14,10 @@ import { nodeTiles } from './nodeTiles.ts'
 import { QuorumTile } from './QuorumTile.tsx'
 import classes from './Overview.module.css'
 
-/** Node tiles that fit in an 8 × 5 grid with the two-cell quorum tile. Larger clusters show TRUNCATED_TILES. */
+/**
+ * The grid has 8 × 5 cells, and the quorum tile takes two. A cluster with more than MAX_TILES nodes shows only
+ * TRUNCATED_TILES of them.
+ */
 const MAX_TILES = 38
 const TRUNCATED_TILES = 18
 

@@ -19,7 +19,7 @@ import { RecentFailures } from './RecentFailures.tsx'
 import { SinglePointsOfFailure } from './SinglePointsOfFailure.tsx'
 import classes from './Overview.module.css'
 
-/** Large enough to include a day's failures among all the other events. */
+/** Failures are filtered from the general event list, so fetch enough events to cover a day. */
 const MAX_EVENTS = 200
 
 const MAX_ROWS = 10

@@ -69,7 +69,10 @@ export function healthSentence(
   return segments
 }
 
-/** Alternates between kinds of problems, so that many crashing services do not crowd out a node that is down. */
+/**
+ * Alternates between kinds of problems. Otherwise many crashing services could push a node failure out of the
+ * headline.
+ */
 function interleaveByKind(reasons: readonly HealthReason[]): readonly HealthReason[] {
   const groups = [...Map.groupBy(reasons, ({ kind }) => kind).values()]
   const indexInGroup = new Map(
@@ -101,7 +104,7 @@ const mutedTones: Readonly<Partial<Record<HealthReason['kind'], Tone>>> = {
 export const toneOf = ({ severity, kind }: HealthReason): Tone =>
   severity === 'critical' ? 'bad' : (mutedTones[kind] ?? 'warn')
 
-/** Labels for the problem counts that start the headline, such as `2 services down`, in display order. */
+/** The headline starts with problem counts, such as `2 services down`. These are their labels, in display order. */
 const countLabels: readonly (readonly [
   HealthReason['kind'],
   'service' | 'node' | 'manager' | 'file server' | 'site outage',
@@ -161,7 +164,10 @@ const linkTo = (
   text: string,
 ): SentencePart => ({ kind: 'link', text, tone: toneOf(reason), target, about: reason.kind })
 
-/** Links the object's name, or the whole clause if the text does not start with the name. */
+/**
+ * Appends the reason to the headline. If the text starts with an object's name, the name becomes a link.
+ * Otherwise the whole text becomes a link.
+ */
 function addReason(segments: SentencePart[], reason: HealthReason): void {
   const because = causeOf(reason)
   const { link } = reason
@@ -176,7 +182,10 @@ function addReason(segments: SentencePart[], reason: HealthReason): void {
   }
 }
 
-/** Docker's messages about a node go in parentheses. Plain-language causes follow "because". */
+/**
+ * Formats a problem's cause. A raw Docker message about a node goes in parentheses. A cause in plain language
+ * is introduced with "because".
+ */
 function causeOf({ kind, because }: HealthReason): string {
   if (because === null) return ''
   if (kind === 'shareHung' || kind === 'shareFull') return ` (${causeClause(because)})`
@@ -193,7 +202,10 @@ function causeOf({ kind, because }: HealthReason): string {
   return isParenthetical ? ` (${clause})` : ` because ${clause}`
 }
 
-/** The first clause of a cause, for use after "because". The service list shows the full text. */
+/**
+ * Shortens a cause to its first clause, which the headline puts after "because". The service list shows the
+ * full text.
+ */
 export function causeClause(because: string): string {
   const cause = because.replace(/^The (?:update|rollback) is paused(?:: )?/, '')
   const [first = ''] = cause.split(/: |; | \(/, 1)

@@ -22,8 +22,8 @@ export interface NodeTiles {
 }
 
 /**
- * Managers first, then by name. With more than `max` nodes, unhealthy nodes come first, so that none is hidden
- * while a healthy node is shown.
+ * Sorts managers before workers, and then sorts by name.
+ * If there are more than `max` nodes, unhealthy nodes come first so that they are the last to be hidden.
  */
 export function nodeTiles(objects: Pick<ClusterObjects, 'nodes' | 'tasksByNode'>, max: number): NodeTiles {
   const all = objects.nodes.map((node): NodeTileData => {

@@ -5,7 +5,10 @@ interface Named {
   readonly hostname: string
 }
 
-/** `demo-node1` and `demo-node2` become `node1` and `node2`. Drops domains, and always keeps the last segment. */
+/**
+ * Removes the domain and the common prefix from hostnames: `demo-node1` and `demo-node2` become `node1` and
+ * `node2`. The last segment of a name is always kept.
+ */
 export function stripCommonPrefix(nodes: readonly Named[]): ReadonlyMap<string, string> {
   const hosts = nodes.map(({ id, hostname }) => ({
     id,

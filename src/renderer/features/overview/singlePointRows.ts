@@ -1,4 +1,5 @@
-// Rows for the single points of failure. Services whose only risk is having one replica share a row.
+// Builds the rows that list single points of failure.
+// Services that are at risk only because they have a single replica are grouped into one row.
 import type { FailureCause, SinglePoint } from '../../../shared/model/nodeFailure.ts'
 import { formatList } from '../../ui/format.ts'
 import type { Status } from '../../ui/status.ts'

@@ -2,7 +2,7 @@
 import { useStableOrder } from '../../ui/table/stableOrder.ts'
 import { useHoverOrFocus, type HoverOrFocus } from '../../ui/table/useHoverOrFocus.ts'
 
-/** The items in the order to show, and the handlers for the list's element. */
+/** Returns the items in display order, and event handlers to attach to the list element. */
 export function useStableList<Item>(
   source: readonly Item[],
   idOf: (item: Item) => string,

@@ -24,7 +24,7 @@ export function Palette({ connectionId }: { readonly connectionId: string | null
   const [query, setQuery] = useState('')
   const [isOpen, setOpen] = useState(false)
   const focused = useRef<Element | null>(null)
-  // The input gets the focus shortly after opening, so capture anything typed before then.
+  // The search field receives focus only after a short delay. Capture any keys that the user presses meanwhile.
   useEffect(() => {
     if (!isOpen) return undefined
     const onKeyDown = (event: KeyboardEvent) => {
@@ -111,7 +111,10 @@ function Entries({ query, connectionId, focused }: EntriesProps) {
   )
 }
 
-/** Selects the first result after each render, so that Enter works. Mantine's Spotlight selects it too early. */
+/**
+ * Selects the first result after each render, so that Enter opens it. Mantine's Spotlight also tries to do
+ * this, but too early.
+ */
 function useFirstSelected(query: string): void {
   const last = useRef(query)
   useLayoutEffect(() => {
@@ -132,7 +135,8 @@ function Entry({ entry, focused }: Pick<EntriesProps, 'focused'> & { readonly en
   const openTerminal = useOpenTerminal()
   const act = useActionDialog(effect.kind === 'act' ? effect.connectionId : '')
   const choose = () => {
-    // Restore the focus first. Otherwise a dialog would later try to return it to the closed palette.
+    // Restore focus before running the command. If the command opens a dialog, the dialog would otherwise try
+    // to return focus to the closed palette.
     if (focused.current instanceof HTMLElement) focused.current.focus({ preventScroll: true })
     if (effect.kind === 'open' || effect.kind === 'press') void navigate(effect.to)
     if (effect.kind === 'press') pressWhenShown(effect.to, effect.button)

@@ -1,4 +1,4 @@
-// Page buttons that the palette can click, so that users do not have to know which page has them.
+// Makes buttons from various pages available in the command palette, so that users need not know where they are.
 import { address } from '../../api/addresses.ts'
 
 export interface PageButton {
@@ -103,7 +103,10 @@ export const pageButtons: readonly PageButton[] = [
 
 const BUTTON_TIMEOUT_MS = 10_000
 
-/** Clicks a button once its page has rendered. If the button is disabled, focuses it to show the reason. */
+/**
+ * Clicks a button after its page has rendered. A disabled button is focused instead, which shows why it is
+ * disabled.
+ */
 export function pressWhenShown(page: string, name: string): void {
   const deadline = Date.now() + BUTTON_TIMEOUT_MS
   const poll = (): void => {

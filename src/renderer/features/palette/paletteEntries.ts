@@ -26,7 +26,7 @@ export type PaletteEffect =
   | { readonly kind: 'act'; readonly connectionId: string; readonly action: ActionInput }
   | { readonly kind: 'command'; readonly command: PaletteCommand }
   | { readonly kind: 'terminal'; readonly connectionId: string; readonly target: TerminalTarget }
-  /** Starts the setup wizard for a new swarm, or to add nodes to the given connection. */
+  /** Starts the setup wizard. It adds nodes to the given cluster, or creates a swarm if `connectionId` is null. */
   | { readonly kind: 'setUp'; readonly connectionId: string | null }
 
 export type PaletteCommand = 'demo' | 'add' | 'schemeAuto' | 'schemeLight' | 'schemeDark'
@@ -48,7 +48,7 @@ export type PaletteClusterState = Pick<
   'connection' | 'info' | 'nodes' | 'services' | 'networks' | 'tasksByNode' | 'tasksByService' | 'problem'
 >
 
-/** The current cluster's secret, config and volume names, which are loaded separately from the cluster state. */
+/** The names of the secrets, configs and volumes in the current cluster. They are not part of the cluster state. */
 export interface ExtraObjectNames {
   readonly secrets: readonly string[]
   readonly configs: readonly string[]
@@ -80,7 +80,7 @@ const OTHER_CLUSTER_PENALTY = 10
 
 /**
  * @param query the search text. It may combine a verb and a target, as in `sca shop` or `shop restart`.
- * @param at id of the current cluster, whose objects come first
+ * @param at the ID of the current cluster. Results from this cluster come first.
  */
 export function paletteEntries(
   states: readonly PaletteClusterState[],
@@ -164,7 +164,10 @@ const toSearchItem = <T>(value: T, label: string, traits: readonly string[] = []
   traits,
 })
 
-/** Caches by identity. The cluster state reuses its lists until their contents change. */
+/**
+ * Caches results by object identity. This works because a list in the cluster state is replaced only when its
+ * contents change.
+ */
 function memoize<Item extends object, Result>(make: (items: Item) => Result): (items: Item) => Result {
   const cache = new WeakMap<Item, Result>()
   return (items) => {
@@ -290,7 +293,8 @@ interface VerbMatch {
 const stopWords: ReadonlySet<string> = new Set(['the', 'a', 'of', 'to', 'on', 'in', 'for'])
 
 /**
- * Returns null unless the first or last word is a prefix of the action's verb. Longer words may have a typo.
+ * Matches the first or last word of the query against the start of the action's verb.
+ * A typo is tolerated in longer words. Returns null if neither word matches.
  * @param keywords space-separated synonyms
  */
 function matchVerb(words: readonly string[], label: string, keywords = ''): VerbMatch | null {
@@ -434,7 +438,10 @@ function addActionEntries(state: PaletteClusterState, words: readonly string[], 
   }
 }
 
-/** Actions target only objects whose name matches, not those that match by label or image. */
+/**
+ * Actions are offered for an object only if the query matches its name. A match on a label or image is not
+ * enough.
+ */
 const isNameMatch = ({ distance }: { readonly distance: number }): boolean => distance < 4
 
 function addTerminalEntries(

@@ -1,4 +1,4 @@
-// Creates a token for a person or a script. The token replaces the form and is shown only once.
+// A form that creates an access token for a person or a script. The new token is shown once, in place of the form.
 import { Button, MultiSelect, SegmentedControl, Select, TagsInput, TextInput } from '@mantine/core'
 import { useMutation, useQueries, useQueryClient } from '@tanstack/react-query'
 import { role, type Role } from '../../../shared/access/access.ts'
@@ -138,7 +138,10 @@ export function NewToken({ onClose }: { readonly onClose: () => void }) {
   )
 }
 
-/** Suggests stacks from the given clusters, or from all if none are given. Skips disconnected clusters. */
+/**
+ * Returns the stack names in the given clusters. An empty list means all clusters. Disconnected clusters are
+ * skipped.
+ */
 function useStackNames(clusters: readonly string[]): string[] {
   const client = useClient()
   const connected = (useConnections().list ?? []).filter(

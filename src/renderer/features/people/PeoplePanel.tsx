@@ -157,7 +157,8 @@ function RevokeForm({ person, onClose }: { readonly person: Person; readonly onC
     onSuccess: onClose,
     onSettled: () => cache.invalidateQueries({ queryKey: keys.people }),
   })
-  // Refetch, because the cached list can be 15 seconds old and may miss rules that this token just created.
+  // Always refetch. The cached list can be 15 seconds old, so it may lack automation rules that were just
+  // created with this token.
   const people = useQuery({ ...peopleQuery(client), refetchOnMount: 'always' })
   const { name, lastUsedAt, lastUsedFrom, rules } = people.data?.find(({ id }) => id === person.id) ?? person
   const { list } = useConnections()

@@ -1,14 +1,18 @@
-// The stacks that the current token is limited to, and the pages that such a token can open.
+// An access token can be limited to certain stacks. This module returns those stacks and the pages that the
+// token can open.
 import { matchPath } from 'react-router'
 import type { Connection } from '../../../shared/model/connection.ts'
 import { allStacksRequiredMessage } from '../../../shared/access/stackScope.ts'
 import { useConnections } from '../../api/cluster.ts'
 
-/** Null means all stacks. A token has the same stacks in each of its clusters. */
+/**
+ * Returns the stacks that the token is limited to, or null if there is no limit. The same limit applies in
+ * every cluster.
+ */
 export const useStackScope = (): readonly string[] | null =>
   useConnections().list?.[0]?.connection.stacks ?? null
 
-/** Why cluster-wide controls are disabled for this token, or null if they are not. */
+/** Returns the reason why this token cannot use cluster-wide controls, or null if the token can use them. */
 export const useStacksBlock = (): string | null =>
   useStackScope() === null ? null : allStacksRequiredMessage
 

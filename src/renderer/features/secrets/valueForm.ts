@@ -32,7 +32,7 @@ export const SIZE_LIMIT_KIB: Readonly<Record<ObjectKind, number>> = { secret: 50
 
 export type ParsedValue =
   | { readonly data: ObjectData; readonly keptAs: ObjectData; readonly driver?: string }
-  /** `isEmpty` means that nothing was entered yet, so the error should not be shown. */
+  /** `isEmpty` is true if the user has not entered anything yet. The form then hides the error. */
   | { readonly error: string; readonly isEmpty: boolean }
 
 /** Validates the value. The result's `keptAs` is a redacted copy of `data` that is safe to cache. */

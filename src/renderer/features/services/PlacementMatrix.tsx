@@ -1,4 +1,4 @@
-// Shows which placement rules each node passes. If a node fails only one rule, that cell is amber.
+// Shows which placement rules each node satisfies. If a node violates only one rule, the cell for that rule is amber.
 import { IconCheck, IconX } from '@tabler/icons-react'
 import { Link } from 'react-router'
 import type { PlacementTable } from '../../../shared/swarm/placementTable.ts'

@@ -48,7 +48,8 @@ interface ExitProps {
 function Exit({ task, service, defaultOpen }: ExitProps) {
   const { connection, nodesById } = useCluster()
   const [isOpen, setOpen] = useState(defaultOpen)
-  // If the start time is unknown, use the creation time. The runtime then includes the restart delay and startup.
+  // If the start time is unknown, use the creation time. The duration then also includes the restart delay and
+  // the time that the task took to start.
   const runtimeMs = Date.parse(task.since) - Date.parse(task.startedAt ?? task.createdAt)
   const seconds = formatSeconds(Math.max(1, Math.round(runtimeMs / 1000)))
   const Chevron = isOpen ? IconChevronDown : IconChevronRight

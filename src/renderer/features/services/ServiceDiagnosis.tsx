@@ -1,5 +1,5 @@
-// Explains why a service is not running as specified. Shows a summary, Docker's own message, failed placement
-// rules or recent exits, and suggested fixes.
+// Explains why a service is not running as specified, with a summary, Docker's message and suggested fixes.
+// Depending on the problem, also lists the failed placement rules or the recent task exits.
 import { Button, UnstyledButton } from '@mantine/core'
 import { useMemo, useState } from 'react'
 import { Link } from 'react-router'
@@ -139,7 +139,7 @@ function hrefOf(connectionId: string, { open, name }: RemedyLink): string {
   return address.service(connectionId, name, open === 'logs' ? 'logs' : undefined)
 }
 
-/** Suggestions for problems other than placement: fix the cause, roll back, or stop the service. */
+/** Suggests fixing the cause, rolling back or stopping the service. Placement problems are handled separately. */
 function remediesFor(
   service: Service,
   tasks: readonly Task[] | null,

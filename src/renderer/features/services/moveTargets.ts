@@ -8,7 +8,10 @@ interface MoveContext {
   readonly draining: readonly string[]
 }
 
-/** The options of the node field. Unavailable nodes come last, with the reason. The preview checks the rest. */
+/**
+ * Lists the nodes that the user can choose as the destination of a move. Unavailable nodes come last and show
+ * why they are unavailable. The preview runs further checks on the chosen node.
+ */
 export function listMoveTargets(nodes: readonly SwarmNode[], context: MoveContext) {
   return nodes
     .map((node) => {

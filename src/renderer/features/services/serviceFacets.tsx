@@ -21,7 +21,10 @@ const nodesOfTasks = memoize((tasks: readonly Task[], nodes: ClusterSnapshot['no
   return [...names]
 })
 
-/** In the node filter, a service matches if it has a task that is running or starting on the selected node. */
+/**
+ * Builds the filters for the service list. The node filter matches services with a running or starting task on
+ * that node.
+ */
 export function serviceFacets({
   tasksByService,
   nodesById,

@@ -1,5 +1,5 @@
-// A lenient schema for the settings view: missing or malformed fields are not shown. Field names match the
-// Engine API's ServiceSpec.
+// Parses a service spec for the settings view. Missing or malformed fields are skipped without an error.
+// Field names match ServiceSpec in the Docker Engine API.
 import { z } from 'zod'
 
 const maybe = <S extends z.ZodType>(schema: S) => schema.nullish().catch(undefined)

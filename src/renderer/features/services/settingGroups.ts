@@ -1,4 +1,4 @@
-// Groups the settings that a service spec defines for display. Mounts are shown by ServiceMounts.
+// Arranges the settings of a service spec into groups for display. ServiceMounts shows the mounts separately.
 import { getPath, textOf } from '../../../shared/util/json.ts'
 import { isSameValue } from '../../../shared/services/serviceSettings.ts'
 import { settingKinds } from '../../../shared/services/settingKinds.ts'

@@ -27,7 +27,7 @@ export interface TaskColumnsInput extends Pick<ClusterSnapshot, 'nodesById' | 's
   readonly past: ReadonlySet<string>
   /** The column to hide, because all listed tasks belong to the same service or run on the same node. */
   readonly of: 'service' | 'node'
-  /** The task metrics that the usage columns are sorted by, for the service or node given in `tasksOf`. */
+  /** The metrics used to sort the usage columns. They cover the tasks of the service or node in `tasksOf`. */
   readonly settled: ThrottledMetrics
   readonly tasksOf: TaskScope | null
 }

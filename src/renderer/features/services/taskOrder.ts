@@ -20,8 +20,9 @@ export function taskRank(task: Task, replacedTaskIds: ReadonlySet<string>): numb
 }
 
 /**
- * Returns the IDs of stopped tasks that have a newer task in the same slot (for a global service, on the same
- * node). A failed task without a replacement is not included, and neither is a task whose node is down.
+ * Returns the IDs of stopped tasks that a newer task has replaced.
+ * The replacement is in the same slot or, for a global service, on the same node.
+ * Excludes failed tasks that have no replacement, and tasks on a node that is down.
  */
 export function findReplacedTasks(tasks: readonly Task[]): ReadonlySet<string> {
   const newestBySlot = new Map<string, Task>()

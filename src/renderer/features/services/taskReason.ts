@@ -20,7 +20,7 @@ export function taskReason(
   return null
 }
 
-/** Returns a warning if the task started without the previous task's volume data, and null otherwise. */
+/** Returns a warning if the task does not have the volume data that its predecessor had. Otherwise returns null. */
 export function dataReason(
   { id }: Pick<Task, 'id'>,
   service: Pick<Service, 'withoutData'> | undefined,

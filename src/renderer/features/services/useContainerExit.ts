@@ -1,5 +1,5 @@
-// Inspects the last failed container of a service. Suggests a higher memory limit after an out-of-memory kill,
-// or returns the output of a failed health check.
+// Inspects the last failed container of a service.
+// If the container ran out of memory, suggests a higher limit. If its health check failed, returns the output.
 import { useQuery } from '@tanstack/react-query'
 import { z } from 'zod'
 import type { MetricsHistory } from '../../../shared/model/metrics.ts'
@@ -92,7 +92,7 @@ const getFreeMemory = (metrics: LiveMetrics, names: ReadonlyMap<string, string>)
 
 const MIB = 2 ** 20
 
-/** @param memory the tasks' recorded usage, which can exceed `limit` if the limit used to be higher */
+/** @param memory the recorded memory usage of the tasks. Usage can exceed `limit` if the limit was lowered since. */
 export function suggestMemoryLimit(
   service: string,
   limit: number,

@@ -1,4 +1,5 @@
-// Names the local network that makes a node reject a service's tasks. Docker's error names neither network.
+// A node rejects a task if one of the service's networks overlaps with a local network on that node.
+// Docker's error does not name either network, so this hook finds the local network.
 import { useQuery } from '@tanstack/react-query'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'

@@ -94,7 +94,10 @@ function Appearance() {
   )
 }
 
-/** Lists saved Git credentials for removal. Credentials are added elsewhere, when a repository asks for them. */
+/**
+ * Lists saved Git credentials and lets the user remove them. They are added elsewhere, when a repository
+ * requires authentication.
+ */
 function GitCredentials() {
   const client = useClient()
   const cache = useQueryClient()

@@ -1,4 +1,4 @@
-// The welcome page's entry point for users who have servers but no swarm.
+// A banner on the welcome page that starts the setup wizard. It is for users who have servers but no swarm.
 import { Button } from '@mantine/core'
 import { IconArrowRight } from '@tabler/icons-react'
 import { hexagonPath } from '../../ui/hexagon.ts'

@@ -86,7 +86,10 @@ interface StepProps {
   readonly title: string
 }
 
-/** A step indicator. Its hexagon has a check mark when done, is filled when current, and is an outline otherwise. */
+/**
+ * Shows a wizard step as a hexagon. A completed step has a check mark, the current step is filled, and later
+ * steps are outlined.
+ */
 function Step({ id, number, current, title }: StepProps) {
   const { setup } = useSetup()
   const kind = id === current ? 'now' : id === 'machines' ? 'done' : 'ahead'

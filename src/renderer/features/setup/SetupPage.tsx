@@ -1,4 +1,5 @@
-// Loads a setup and shows the wizard page for its URL and state. Redirects to the cluster when it finishes.
+// Loads a swarm setup and chooses the wizard page from the URL and the state of the setup.
+// Redirects to the cluster when setup finishes.
 import { Button } from '@mantine/core'
 import { useEffect, useMemo } from 'react'
 import { Link, Navigate, useNavigate, useParams } from 'react-router'

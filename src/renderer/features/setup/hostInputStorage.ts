@@ -1,4 +1,5 @@
-// Keeps typed server addresses in localStorage until they are added, so that they survive a reload or restart.
+// Saves the text of the server address field in localStorage, so that the text survives a reload or restart.
+// The text is stored only until the user adds the servers.
 
 const key = (setupId: string): string => `swarmdeck.setup.${setupId}.typed`
 

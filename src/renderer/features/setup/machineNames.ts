@@ -21,7 +21,10 @@ export function machineHost({ way: route }: SetupMachine): string {
   }
 }
 
-/** Maps server IDs to display names. Uses the hostname once known, plus the address if hostnames are duplicated. */
+/**
+ * Maps server IDs to display names. A server is shown by hostname as soon as the hostname is known. If two
+ * servers have the same hostname, their addresses are added.
+ */
 export function machineNames(setup: Setup): ReadonlyMap<string, string> {
   const reported = new Map(setup.checks.map((each) => [each.machineId, each.facts?.hostname]))
   const hostnames = new Map(

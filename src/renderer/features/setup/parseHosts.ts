@@ -1,4 +1,5 @@
-// Parses a pasted server list: one per line or comma-separated, with support for ssh commands and comments.
+// Parses a pasted list of servers, separated by line breaks or commas. The list may contain ssh commands and
+// comments.
 import {
   parseAddress,
   parseTarget,
@@ -82,7 +83,10 @@ function parseLine(content: string, line: number): readonly ParsedHost[] | strin
 
 // Many users already have their servers in an Ansible inventory, so that format is accepted too.
 
-/** `[managers]` starts a host section, but `[all:vars]` and `[web:children]` do not. Null for other lines. */
+/**
+ * Classifies an Ansible section header. `[managers]` lists hosts, but `[all:vars]` and `[web:children]` do not.
+ * Returns null if the line is not a header.
+ */
 function sectionOf(line: string): 'hosts' | 'other' | null {
   const [, name = '', kind] = /^\[([\w.-]+)(?::(vars|children|hosts))?\]$/.exec(line) ?? []
   if (name === '') return null

@@ -15,7 +15,10 @@ export const planOf = ({ choices, recommendation }: Setup, id: string): MachineP
 export const managersOf = (setup: Setup): readonly string[] =>
   setup.choices.machines.flatMap(({ id }) => (planOf(setup, id).role === 'manager' ? [id] : []))
 
-/** Updates one server's role or address. Also saves all other roles, so that a new recommendation cannot change them. */
+/**
+ * Updates the role or address of one server. The current roles of all other servers are saved too, so that they
+ * stay the same if the recommended roles change.
+ */
 export function withPlan(setup: Setup, id: string, patch: Partial<MachinePlan>): Pick<SetupChoices, 'plans'> {
   const plans = Object.fromEntries(setup.choices.machines.map((each) => [each.id, planOf(setup, each.id)]))
   return { plans: { ...plans, [id]: { ...planOf(setup, id), ...patch } } }

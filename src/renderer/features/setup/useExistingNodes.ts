@@ -6,7 +6,10 @@ import { liveValue, type LiveValue } from '../../api/liveValue.ts'
 
 const none = liveValue(noObjects)
 
-/** The live nodes of the target swarm, excluding those that this setup added. Empty for a new swarm. */
+/**
+ * Returns the nodes of the swarm that the servers are joining, except for nodes that this setup added. Returns
+ * an empty list when creating a swarm.
+ */
 export function useExistingNodes({ kind, connectionId, inside, places }: Setup): readonly SwarmNode[] {
   const store = useLiveCluster(kind === 'join' ? (connectionId ?? '') : '')
   const state: LiveValue<ClusterObjects> = store ?? none

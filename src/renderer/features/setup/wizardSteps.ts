@@ -4,8 +4,9 @@ import type { Setup } from '../../../shared/model/setup.ts'
 export type SetupStepId = 'machines' | 'check'
 
 /**
- * Servers cannot be edited while setup is running, and the check page needs at least one server. URLs with step
- * names from earlier releases open the check page.
+ * Chooses the wizard page to show. The servers page is unavailable while setup is running.
+ * The check page is unavailable until there is at least one server.
+ * A URL with a step name from an earlier release opens the check page.
  */
 export function pageOf(
   { state, choices }: Pick<Setup, 'state' | 'choices'>,

@@ -82,7 +82,8 @@ export function BuildDialog(props: BuildDialogProps) {
       }),
     )
   if (stagedContext !== null) return <ConfirmBuild {...props} form={values} held={stagedContext} />
-  // Values saved with the last deploy are redacted as `${NAME}`, so the user must enter these build arguments again.
+  // When the last deploy was saved, some values were redacted to `${NAME}`. The user must enter those build
+  // arguments again.
   const redactedArgs = Object.entries(parseKeyValueLines(values.args)).flatMap(([key, value]) =>
     build?.args[key] === value && /\$\{\w+\}/.test(value) ? [key] : [],
   )

@@ -18,7 +18,7 @@ const MAX_FIELDS_SHOWN = 3
 export function DriftNotice({ connectionId, stack }: DriftNoticeProps) {
   const client = useClient()
   const services = useClusterSelect((state) => state.services)
-  // Part of the query key, so that any change to one of the stack's services triggers a refetch.
+  // The service versions are part of the query key, so a change to any service in the stack triggers a refetch.
   const serviceVersions = services.flatMap((each) =>
     each.stack === stack ? [`${each.name} ${each.updatedAt}`] : [],
   )

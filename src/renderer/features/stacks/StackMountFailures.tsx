@@ -1,5 +1,5 @@
-// Shows a stack's failed mounts. They are fetched only while a service has a problem, and refetched when the
-// problem changes.
+// Shows the mounts that failed in a stack. The list is fetched only while a service is reporting a problem.
+// It is fetched again whenever that problem changes.
 import { useQuery } from '@tanstack/react-query'
 import type { Service } from '../../../shared/model/service.ts'
 import { useClient } from '../../api/ApiProvider.tsx'

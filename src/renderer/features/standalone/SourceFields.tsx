@@ -8,7 +8,7 @@ import classes from './Standalone.module.css'
 
 export type SourceKind = 'text' | 'files' | 'folder' | 'git'
 
-/** Holds the values of all source kinds, so that switching between them loses no input. */
+/** Holds the input for every kind of source, so that nothing is lost when the user switches to another kind. */
 export interface SourceForm {
   readonly kind: SourceKind
   readonly text: string

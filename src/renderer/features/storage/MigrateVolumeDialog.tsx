@@ -1,4 +1,4 @@
-// Moves a volume's services to a new volume, optionally copying the data and removing the old volume.
+// Switches the services that use a volume to a new volume. Can also copy the data and remove the old volume.
 import { Checkbox, Select, TextInput } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import type { ActionInput } from '../../../shared/actions/index.ts'

@@ -25,7 +25,7 @@ export interface MountDialogProps {
   readonly volume?: {
     readonly name: string
     readonly options: Readonly<Record<string, string>>
-    /** The saved network share that provides the real password, because the password in `options` is masked. */
+    /** The saved network share to read the password from. The password in `options` is masked. */
     readonly profile?: string | undefined
   }
 }

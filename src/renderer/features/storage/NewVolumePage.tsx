@@ -176,7 +176,7 @@ interface SaveShareDialogProps {
   readonly share: Share
   /** If empty, the password saved with `profile` is kept. */
   readonly password: string
-  /** The profile that the form was loaded from. Saving under the same name replaces it. */
+  /** The saved network share that was loaded into the form. Saving with the same name overwrites that share. */
   readonly profile: ShareProfile | null
   /** Set if the share is untested or failed its test. */
   readonly warning: string | null

@@ -16,7 +16,10 @@ export interface ShareFieldsProps {
   readonly form: ShareForm
   readonly errors: FieldErrors
   readonly onChange: (part: Partial<ShareForm>) => void
-  /** True if the selected share profile has a saved password, which is used if the password field is empty. */
+  /**
+   * True if a password is saved for the selected share. That password is used if the password field is left
+   * empty.
+   */
   readonly hasPassword: boolean
 }
 
@@ -28,7 +31,8 @@ export function ShareFields({ connectionId, form, errors, onChange, hasPassword 
       onChange({ [name]: event.currentTarget.value }),
     ...plainText,
   })
-  // Split a full share address into fields on blur. Splitting while typing would trigger too early, at `nas:/`.
+  // If the user enters a full share address, split it into fields when the input loses focus. Splitting on each
+  // keystroke would break up a partial address such as `nas:/`.
   const typedAddress = fieldsFromAddress(form.server)
   return (
     <div className={classes.form}>

@@ -1,4 +1,4 @@
-// The result of a share test on each node, with an explanation and Docker's original error.
+// Shows the result of testing a network share on each node. A failure has an explanation and Docker's original error.
 import type { MountOutcome, ShareTest, ShareTestLine } from '../../../shared/model/share.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'

@@ -29,7 +29,8 @@ export function VolumeOnNodes({
 }: VolumeOnNodesProps) {
   const { on, differs } = volume
   const keys = [...new Set(on.flatMap(({ options }) => Object.keys(options)))].sort()
-  // The masked password is part of the `o` option, so highlight that column if passwords differ.
+  // The password is part of the `o` mount option. Highlight that column if the nodes have different passwords,
+  // even though the passwords are masked.
   const highlight = (key: string) =>
     differs.includes(key) || (key === 'o' && differs.includes('password')) ? classes.differs : undefined
   const hasSizes = on.some(({ sizeBytes }) => sizeBytes !== null)

@@ -25,7 +25,7 @@ type Options = Readonly<Record<string, string>>
 export interface VolumeTargetPanelProps {
   /** Null until the share form is valid. */
   readonly options: Options | null
-  /** The saved network share that provides the real password, because the password in `options` is masked. */
+  /** The saved network share to read the password from. The password in `options` is masked. */
   readonly profile: string | undefined
   /** The password that the user entered. In a stack, it is stored as a variable. */
   readonly password: string

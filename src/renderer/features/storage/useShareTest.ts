@@ -9,7 +9,7 @@ export interface ShareTestRun {
   readonly testedShare: Share | null
   readonly test: ShareTest | null
   readonly running: boolean
-  /** True if the user stopped the test, in which case some nodes never get a result. */
+  /** True if the user stopped the test early. Some nodes then have no result. */
   readonly stopped: boolean
   readonly error: AppErrorData | null
   readonly begin: (input: {

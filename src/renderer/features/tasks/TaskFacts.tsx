@@ -100,7 +100,7 @@ function useAddresses(connectionId: string, { id, containerId }: Task): readonly
   return data
 }
 
-/** Metrics are keyed by task name, so the chart includes earlier tasks in the same slot. */
+/** Metrics are stored by task name. A replacement task keeps the name, so the chart includes its predecessors. */
 function Trend({ connectionId, task, of: metric }: TaskFactsProps & { readonly of: 'cpu' | 'memory' }) {
   const { data } = useQuery(
     metricsQuery(useClient(), connectionId, { kind: 'service', id: task.serviceId }, '15m'),

@@ -1,5 +1,5 @@
-// The terminal on a task's page. The backend owns the session, so it continues in the dock after the user
-// leaves the page.
+// The terminal on the task page. Its session runs in the backend.
+// When the user leaves the page, the session continues in the terminal dock.
 import { ActionIcon, Button, Tooltip } from '@mantine/core'
 import { IconLayoutBottombar, IconSearch, IconX } from '@tabler/icons-react'
 import { useEffect, useRef, useState } from 'react'
@@ -39,8 +39,8 @@ export function TaskTerminal({ connectionId, task }: TaskTerminalProps) {
   const [error, setError] = useState<AppErrorData | null>(null)
   const [isSearching, setSearching] = useState(false)
   const activeTerminal = terminals?.find(({ id }) => id === pageTerminalId) ?? null
-  // A terminal that is missing from the list was either closed or is still opening. If it has already been
-  // displayed, it was closed.
+  // A terminal is missing from the list both before it opens and after it closes.
+  // Remember the last displayed terminal to tell these two cases apart.
   const [lastShownId, setLastShownId] = useState<string | null>(null)
   if (activeTerminal !== null && activeTerminal.id !== lastShownId) setLastShownId(activeTerminal.id)
   const isClosed = activeTerminal === null && lastShownId !== null && lastShownId === pageTerminalId

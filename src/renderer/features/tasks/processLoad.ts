@@ -1,5 +1,6 @@
-// Estimates the current CPU usage of each process from the difference between two `ps` readings, because `ps`
-// reports only total CPU time in whole seconds. Until enough time has passed, the lifetime average is used.
+// Estimates the current CPU usage of each process. `ps` reports only total CPU time in whole seconds, so the
+// estimate uses the difference between two readings.
+// Until the readings are far enough apart, the average over the lifetime of the process is used.
 import type { ContainerProcess } from '../../../shared/model/process.ts'
 
 export interface ProcessReading {

@@ -1,8 +1,11 @@
-// Resolves the task in a URL, which is given as a task ID or a slot. A URL with a slot keeps working after the
-// task is replaced.
+// Finds the task that a URL refers to. The URL contains either a task ID or a slot.
+// A URL with a slot keeps working after the task is replaced.
 import type { Task } from '../../../shared/model/task.ts'
 
-/** The key that a task shares with its replacement: the slot, or the node for a global service. */
+/**
+ * Returns a key that stays the same when a task is replaced. The key is the slot number or, for a global
+ * service, the node ID.
+ */
 export const slotKeyOf = (task: Pick<Task, 'id' | 'slot' | 'nodeId'>): string =>
   task.slot === null ? (task.nodeId ?? task.id) : String(task.slot)
 

@@ -60,13 +60,13 @@ export interface UploadFile {
   readonly file: File
 }
 
-/** If the user selected a folder in the file dialog, each name starts with that folder. */
+/** If the user selected a folder, each returned file name is a path that starts with the folder name. */
 export const toUploadFiles = (files: FileList | null): UploadFile[] =>
   [...(files ?? [])].map((file) => ({ name: file.webkitRelativePath || file.name, file }))
 
 /** Reads dropped folders recursively. Stops as soon as it has more than `limit` files. */
 export async function readDroppedFiles(items: DataTransferItemList, limit: number): Promise<UploadFile[]> {
-  // The items are accessible only during the drop event, so collect them before the first await.
+  // Browsers allow access to dropped items only during the drop event, so collect them before the first await.
   const pending: FileSystemEntry[] = []
   const found: UploadFile[] = []
   for (const item of items) {

@@ -217,8 +217,8 @@ function ResizeHandle({ height }: { readonly height: number }) {
 }
 
 /**
- * Returns a function that closes a terminal, after confirmation if a program is running in it.
- * @param isLast true if this is the last terminal, in which case the dock closes too
+ * Returns a function that closes a terminal. It asks for confirmation if a program is still running.
+ * @param isLast true if this is the last terminal. Closing the last terminal also closes the dock.
  */
 export function useCloseTerminal(isLast: boolean): (terminal: Terminal) => void {
   const client = useClient()
@@ -250,7 +250,12 @@ function reportUnlessClosed(error: unknown): void {
   if (!(error instanceof AppError && error.code === 'terminal.notFound')) notifyError(error)
 }
 
-/** Ctrl+` toggles the dock, Alt+1–9 (⌘1–9 on a Mac) selects a terminal, and F6 moves focus between terminal and page. */
+/**
+ * Registers the keyboard shortcuts of the terminal dock:
+ * - Ctrl+` opens or closes the dock.
+ * - Alt+1–9 (⌘1–9 on a Mac) selects a terminal.
+ * - F6 moves focus between the terminal and the page.
+ */
 function useDockKeys(terminals: readonly Terminal[]): void {
   const onKey = useEffectEvent((event: KeyboardEvent) => {
     const { isOpen, shown } = dock.get()

@@ -249,7 +249,7 @@ function passToShell(event: KeyboardEvent, xterm: Xterm, search: () => void): bo
   return false
 }
 
-/** Also clears the selection, so that the next Ctrl+C interrupts the running program instead of copying. */
+/** Copies the selected text and clears the selection, so that the next Ctrl+C interrupts the running program. */
 function copySelection(xterm: Xterm): void {
   if (!xterm.hasSelection()) return
   navigator.clipboard.writeText(xterm.getSelection()).catch(notifyError)
@@ -285,7 +285,10 @@ function suppressQueryReplies({ parser }: Xterm): void {
   parser.registerDcsHandler({ intermediates: '$', final: 'q' }, handled)
 }
 
-/** Reports an error, unless the backend disconnected (a banner shows that) or the terminal was closed. */
+/**
+ * Reports an error to the user. Ignores errors from a closed terminal. Also ignores a lost backend connection,
+ * which a banner already reports.
+ */
 function reportUnexpectedError(error: unknown): void {
   const isKnown =
     error instanceof AppError && (error.code === 'rpc.disconnected' || error.code === 'terminal.notFound')

@@ -1,4 +1,5 @@
-// Sets the font size and, for containers, the shell and user. Changing the shell or user starts a new shell.
+// Lets the user set the font size of a terminal. A container terminal also has shell and user settings.
+// Changing either of those two settings starts a new shell.
 import { ActionIcon, Autocomplete, Button, Popover, Tooltip, type ComboboxParsedItem } from '@mantine/core'
 import { IconMinus, IconPlus, IconSettings } from '@tabler/icons-react'
 import { useState } from 'react'

@@ -59,7 +59,10 @@ export function changeDock(change: Partial<Dock>): void {
   }
 }
 
-/** Opens the dock and shows the terminal. It replaces the terminal `inPlaceOf`, or by default the first visible one. */
+/**
+ * Opens the dock and shows terminal `id` in place of terminal `inPlaceOf`. By default, the first visible
+ * terminal is replaced.
+ */
 export function showTerminal(id: string, inPlaceOf: string | null = null): void {
   const { shown } = dock.get()
   const paneIndex = Math.max(0, inPlaceOf === null ? 0 : shown.indexOf(inPlaceOf))

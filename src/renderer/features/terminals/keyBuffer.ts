@@ -1,5 +1,5 @@
-// Buffers keystrokes while a terminal is opening and replays them once it has focus. Otherwise they would trigger the
-// page's single-key shortcuts, such as restart or edit.
+// Buffers keystrokes while a terminal is opening, and replays them when the terminal gets focus.
+// Without this buffer, the keystrokes would trigger page shortcuts such as restart or edit.
 import { isShortcut } from './terminalKeys.ts'
 
 /** Buffering stops if the terminal does not take focus within this time. */
@@ -26,7 +26,7 @@ export function startBufferingKeys(): void {
   clearTimeout(timer)
   timer = setTimeout(takeBufferedKeys, TIMEOUT_MS)
   window.addEventListener('keydown', bufferKey, true)
-  // Remove focus from any input, such as the command palette, so that it receives no keys while it closes.
+  // Blur the focused input. Otherwise the command palette, for example, would receive keystrokes while it is closing.
   const { activeElement } = document
   if (activeElement instanceof HTMLElement && activeElement.matches(INPUT_SELECTOR)) activeElement.blur()
 }

@@ -1,4 +1,4 @@
-// Global dock shortcuts, and the shortcuts that a terminal handles instead of passing them to the shell.
+// Recognizes the keyboard shortcuts for terminals and the terminal dock. These keys are not sent to the shell.
 
 import { isMac } from '../frame/shortcuts.ts'
 
@@ -38,7 +38,10 @@ export const searchKeys: string = isMac ? '⌘F' : 'Ctrl+Shift+F'
 export const isCopy = (event: KeyboardEvent, hasSelection: boolean): boolean =>
   !isMac && event.ctrlKey && !event.altKey && event.code === 'KeyC' && (event.shiftKey || hasSelection)
 
-/** Whether the browser should paste. Ctrl+V without Shift pastes only on Windows; elsewhere it goes to the shell. */
+/**
+ * Returns true for a paste shortcut. Plain Ctrl+V pastes only on Windows. On other systems, it is sent to the
+ * shell.
+ */
 export const isPaste = (event: KeyboardEvent): boolean =>
   event.ctrlKey &&
   !event.altKey &&

@@ -2,7 +2,10 @@
 import type { ITheme } from '@xterm/xterm'
 import { roles, type Role } from '../../theme/colorRoles.ts'
 
-/** @param isSearching if true, the selection (the current match) stays visible while the terminal is unfocused */
+/**
+ * @param isSearching true during a search. The current match is shown as the selection, so the selection must
+ * stay visible while the terminal does not have focus.
+ */
 export function getTerminalTheme(scheme: 'light' | 'dark', isSearching = false): ITheme {
   const color = (role: Role): string => roles[role][scheme]
   const isDark = scheme === 'dark'

@@ -38,7 +38,8 @@ export async function openTerminal(
     const { id } = await client.terminals.open({ ...asked, size: { cols: 100, rows: 24 } })
     show(id)
     if (dock.get().focus === id) return
-    // The user navigated away before the terminal got focus, so send it the buffered input directly.
+    // If the user navigated away before the terminal got focus, send the buffered keystrokes to the terminal
+    // directly.
     const text = takeBufferedKeys()
     if (text !== '') await client.terminals.write({ id, text })
   } catch (error) {

@@ -254,7 +254,7 @@ function NodeLine({ row, node, zone, topology, layout, focus }: NodeProps & { re
   )
 }
 
-/** An empty array to call `concat` on. For zones with many tasks, `concat` is faster than `flatMap`. */
+/** Task lists are joined with `noTasks.concat(...)`, which is faster than `flatMap` for zones with many tasks. */
 const noTasks: readonly Task[] = []
 
 function ZoneHead({

@@ -5,7 +5,10 @@ import { layoutHoneycomb, hexagonPath } from '../../ui/hexagon.ts'
 import type { MapHighlight } from './topology.ts'
 import classes from './Topology.module.css'
 
-/** A task is selected (`chosen`), related (`near`) or unrelated (`other`). `plain` means there is no selection. */
+/**
+ * How a task relates to the selection. `chosen` is selected, `near` is related to the selection, and `other` is
+ * unrelated. All tasks are `plain` if nothing is selected.
+ */
 type Emphasis = 'chosen' | 'near' | 'other' | 'plain'
 const emphasisOrder: readonly Emphasis[] = ['chosen', 'near', 'plain', 'other']
 

@@ -1,5 +1,6 @@
-// Draws networks, services and nodes in three columns, joined by lines. The map has one tab stop: arrow keys
-// move within a column and along the lines, Enter opens an item and Esc clears the selection.
+// Draws networks, services and nodes in three columns, joined by lines.
+// The map is a single tab stop. Arrow keys move within a column or along a line.
+// Enter opens an item, and Esc clears the selection.
 import { memo, useLayoutEffect, useMemo, useRef, type KeyboardEvent, type RefObject } from 'react'
 import { formatCount, formatPlural } from '../../ui/format.ts'
 import { HEADER_HEIGHT_PX, cropToViewport, linesOf, findNeighbor, type Layout, type Row } from './layout.ts'

@@ -240,7 +240,7 @@ const TRAY_HEIGHT_PX = 48
 const SCROLL_STEP_PX = 200
 const NO_EXPANDED_GROUPS: readonly string[] = []
 
-/** Returns the stacks or zones to expand. A group stays expanded if the selection moves to another column. */
+/** Returns the stacks or zones to expand. They stay expanded when the user selects an item in another column. */
 function useExpandedGroups(
   selected: MapItemRef | null,
   selectedGroup: string | null,
@@ -253,7 +253,7 @@ function useExpandedGroups(
   return useMemo(() => {
     const [first, ...rest]: readonly (string | null)[] = [current, ...filtered]
     return new Set([first, ...rest].filter((each) => each !== null && each !== undefined))
-    // oxlint-disable-next-line react/exhaustive-deps -- the key says whether any of them changed
+    // oxlint-disable-next-line react/exhaustive-deps -- `key` changes whenever one of the omitted dependencies changes
   }, [key])
 }
 
@@ -269,7 +269,10 @@ function zoneOfItem(topology: Topology, selected: MapItemRef | null): string | n
   return node === undefined ? null : zoneOf(topology, node)
 }
 
-/** Returns the stacks to expand for the filter. A search that matches more than three stacks expands none. */
+/**
+ * Returns the stacks to expand because they match the filter. If a search matches more than three stacks, no
+ * stack is expanded.
+ */
 function filteredStacks(
   { services }: Topology,
   { stacks, query, problems }: Filter,

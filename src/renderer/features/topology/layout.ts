@@ -1,5 +1,5 @@
-// Computes the map's pixel layout. The three columns fill the available height. With many items, rows get
-// tighter, and groups are collapsed if they still do not fit.
+// Computes the layout of the topology map in pixels. The three columns fill the available height.
+// Rows shrink as the number of items grows. If the rows still do not fit, groups are collapsed.
 import { byName } from '../../../shared/text/naturalSort.ts'
 import type { ItemOrder, StackSlots } from './itemOrder.ts'
 import { idOfGroup, keyOf, zoneOf, type MapItemRef, type Topology } from './topology.ts'
@@ -51,7 +51,10 @@ export interface Layout {
     readonly groups: readonly NodeGroup[]
   }
   readonly hasLines: boolean
-  /** The vertical center of each item. Nodes in a collapsed zone use the zone's center. Collapsed services are omitted. */
+  /**
+   * The Y coordinate of each item's center. A node in a collapsed zone gets the center of that zone. A service
+   * in a collapsed stack has no entry.
+   */
   readonly centerYs: ReadonlyMap<string, number>
   /** Keyboard navigation order for each column. */
   readonly order: readonly (readonly string[])[]
@@ -272,7 +275,10 @@ export interface Line {
   readonly ends: readonly { readonly x: number; readonly y: number }[]
 }
 
-/** Computes the connection lines: faint between networks and services, and bold for the selected item. */
+/**
+ * Computes the lines between items. Lines between networks and services are faint. Lines of the selected item
+ * are bold.
+ */
 export function linesOf(topology: Topology, layout: Layout, selected: MapItemRef | null): readonly Line[] {
   if (selected === null && !layout.hasLines) return []
   const { networks, services, nodes, centerYs } = layout

@@ -28,8 +28,9 @@ export interface ItemProps {
 }
 
 /**
- * A selectable map item. An overlay element provides the accessible name and receives focus and clicks, while
- * the graphics are hidden from screen readers. Placeholders for removed items are not selectable.
+ * A selectable item on the map. Its graphics are hidden from screen readers.
+ * An overlay element provides the accessible name and receives focus and clicks.
+ * The placeholder for a removed item is not selectable.
  */
 export function Item({
   row,

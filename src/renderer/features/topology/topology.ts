@@ -130,7 +130,10 @@ function getOrCreateList<T>(lists: Map<string, T[]>, key: string): T[] {
   return found
 }
 
-/** The prefix of an item key in the URL, as in `service:shop_api`. Node keys use the ID, as hostnames can repeat. */
+/**
+ * In the URL, an item is identified by its kind and name, as in `service:shop_api`. A node is identified by ID,
+ * because hostnames are not unique.
+ */
 export type MapItemKind = 'network' | 'stack' | 'service' | 'zone' | 'node'
 export interface MapItemRef {
   readonly kind: MapItemKind
@@ -150,7 +153,10 @@ export const idOfGroup = (name: string): string => (name === '' ? '-' : name)
 export const zoneOf = ({ zoneKey }: Pick<Topology, 'zoneKey'>, { labels }: SwarmNode): string =>
   zoneKey === null ? '' : (labels[zoneKey] ?? '')
 
-/** The items highlighted by the selection, or by the filter if nothing is selected. All other items are dimmed. */
+/**
+ * The items to highlight. They are determined by the selection or, if nothing is selected, by the filter. All
+ * other items are dimmed.
+ */
 export interface MapHighlight {
   /** Ids of the selected services. */
   readonly chosen: ReadonlySet<string>
@@ -304,7 +310,10 @@ function filterHighlightOf(topology: Topology, filter: Filter): MapHighlight | n
   }
 }
 
-/** Picks the node label to group by, such as `zone` or `rack`. Most nodes must have it, with differing values. */
+/**
+ * Picks a label to group nodes by, such as `zone` or `rack`. The label must be set on most nodes and must have
+ * more than one distinct value.
+ */
 function zoneKeyOf(nodes: readonly SwarmNode[]): string | null {
   const keys = new Map<string, Set<string>>()
   const counts = new Map<string, number>()

@@ -125,7 +125,7 @@ function Stat({ label, value }: { readonly label: string; readonly value: string
   )
 }
 
-// Draws one hexagon per task from the task count of each phase, because this page does not load the tasks.
+// Draws one hexagon per task. This page does not load individual tasks, so it uses the number of tasks in each phase.
 
 /** Finished tasks are not shown. */
 const currentPhases = ['running', 'starting', 'stopping', 'pending', 'failed'] as const
@@ -154,7 +154,7 @@ function PhaseComb({ phases, label }: { readonly phases: PhaseCounts; readonly l
   return <Honeycomb tasks={tasks} radius={7.1} label={label} />
 }
 
-// Shows when and why a cluster became unreachable, its last known health and the next retry.
+// Shows when and why a cluster became unreachable. Also shows its last known health and the time of the next retry.
 
 interface CardErrorProps {
   readonly saved: SavedConnection

@@ -1,4 +1,5 @@
-// The start page for many clusters: a table sorted by severity, with each cluster's problem and fullest disk.
+// The start page for users with many clusters. It lists the clusters in a table, least healthy first.
+// Each row shows the cluster's problem and the usage of its fullest disk.
 import { Button } from '@mantine/core'
 import { IconPlug } from '@tabler/icons-react'
 import { useCallback, useEffect, useMemo, useState } from 'react'
@@ -120,7 +121,7 @@ function useStableDetailRows(
   const [last, setLast] = useState<ReadonlySet<string>>(() => new Set(problemIds))
   const next = getStableDetailRows(isInUse ? last : null, new Set(problemIds), touchedIds)
   const isSame = next.size === last.size && [...next].every((id) => last.has(id))
-  // Setting state during render stores the previous value. This does not loop, because the next render sees no change.
+  // Save the value for the next render. Setting state here cannot loop, because `isSame` is true on that render.
   if (!isSame) setLast(next)
   return isSame ? last : next
 }

@@ -40,7 +40,8 @@ export const LinePlot = memo(function LinePlot({ times, lines, band, filled, top
     const last = times.at(-1)
     if (element === null || width === 0 || height === 0 || first === undefined || last === undefined)
       return undefined
-    // Skip drawing if the browser blocks canvas to prevent fingerprinting. The crosshair still shows the values.
+    // Some browsers block canvas to prevent fingerprinting. Skip drawing in that case. The crosshair still
+    // shows the values.
     if (document.createElement('canvas').getContext('2d') === null) return undefined
     const color = (role: Role): string => roles[role][scheme]
     const gray = color('text3')

@@ -1,5 +1,6 @@
-// A time series chart with limits, event markers and a crosshair that follows the pointer or the arrow keys. Charts that
-// share `cursor` share the crosshair. Drag, or use Shift+arrows and Enter, to zoom in. Escape zooms out.
+// A time series chart with limits, event markers and a crosshair. The pointer or the arrow keys move the crosshair.
+// Charts with the same `cursor` prop keep their crosshairs in sync.
+// To zoom in, drag across a range, or select it with Shift+arrows and press Enter. Escape zooms out.
 import { Tooltip } from '@mantine/core'
 import { useElementSize } from '@mantine/hooks'
 import { useMemo, useRef, useState, type KeyboardEvent, type PointerEvent, type ReactNode } from 'react'
@@ -72,7 +73,7 @@ export interface TimeChartProps extends Omit<LinePlotProps, 'lines' | 'grid'> {
 
 const MIN_DRAG_PX = 5
 
-/** A data gap that is narrower than this share of the chart shows its label only on hover. */
+/** If a gap in the data covers less than this percentage of the chart width, its label appears only on hover. */
 const MIN_LABELED_GAP_PERCENT = 15
 
 export function TimeChart(props: TimeChartProps) {

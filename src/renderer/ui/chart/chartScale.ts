@@ -91,7 +91,10 @@ export function spreadOut(positions: readonly number[], minGap: number, height: 
   return spread
 }
 
-/** Whether the chart's upper half has fewer points near sample `index` than its lower half. Used to place the tooltip. */
+/**
+ * Decides where the tooltip goes. Returns true if, around sample `index`, the upper half of the chart has fewer
+ * points than the lower half.
+ */
 export function isUpperHalfFree(
   lines: readonly { readonly values: Values }[],
   index: number,
@@ -138,7 +141,8 @@ const MAX_LABEL_WIDTH_PERCENT = 26
 
 /**
  * Assigns each label to a row so that no labels overlap.
- * @param marks each label is drawn left of `place` (an X position in percent), or right of it if `isAfter` is set
+ * @param marks the labels. `place` is an X position in percent. A label is drawn to the right of that position
+ * if `isAfter` is set, and to the left otherwise.
  */
 export function labelRows(
   marks: readonly { readonly place: number; readonly label: string; readonly isAfter: boolean }[],

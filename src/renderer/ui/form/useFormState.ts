@@ -102,7 +102,7 @@ export function useFormState<Values extends object>(
     ...Object.fromEntries(Object.entries(suggested).filter(([name]) => !form.isTouched(name))),
   })
   const values = getValues()
-  // Mantine validates only on events, but buttons and previews need the result in every render.
+  // Validate on every render, because buttons and previews depend on the result. Mantine validates only on events.
   const result = validate(values)
   const validatesOnChange = showErrors === 'always' || (showErrors === 'afterSubmit' && wasSubmitted)
   const errors = {
@@ -165,7 +165,8 @@ export function useFormState<Values extends object>(
     submit: (send) => void submit(send),
     onSubmit: (send) => (event) => {
       event.preventDefault()
-      // React events bubble through portals, so a dialog would also submit the form that opened it.
+      // React events bubble through portals. Without this call, submitting a dialog would also submit the form
+      // that opened it.
       event.stopPropagation()
       void submit(send)
     },

@@ -12,7 +12,7 @@ export type Validated<Data> =
 export type Checks = Readonly<Record<string, string | false | null | undefined>>
 
 /**
- * Each field gets its first error, and `checks` take precedence over the schema.
+ * Reports only the first error for each field. Errors from `checks` take precedence over errors from the schema.
  * An error at `domains.2` is also reported at `domains`, because one input may edit the whole list.
  */
 export function validate<Data>(
@@ -28,7 +28,10 @@ export function validate<Data>(
   return parsed.success && Object.keys(errors).length === 0 ? { data: parsed.data } : { errors }
 }
 
-/** Blocks submission without a message, for example while a required field is empty. */
+/**
+ * If `isValid` is false, blocks submission without showing an error. Use it while a required field is empty,
+ * for example.
+ */
 export const validIf = <Data>(isValid: boolean, data: Data): Validated<Data> =>
   isValid ? { data } : { errors: {} }
 

@@ -60,7 +60,10 @@ export interface DataTableProps<Row extends object> {
   readonly isTall?: boolean
   /** Dims inactive rows. */
   readonly quiet?: (row: Row) => boolean
-  /** The row's page, opened by Enter or a click. While the details pane is open, opening it takes a double click. */
+  /**
+   * Returns the URL that opens when the user clicks the row or presses Enter. While the details pane is open, a
+   * double click is required.
+   */
   readonly href?: (row: Row) => string
   /** An alternative to `href` for rows that have no page. */
   readonly onOpen?: (row: Row) => void
@@ -68,16 +71,22 @@ export interface DataTableProps<Row extends object> {
   readonly current?: string | null
   /** Handles single-letter shortcuts for the focused row. */
   readonly onLetter?: (key: string, row: Row) => void
-  /** A details pane for the active row. In a wide window it is shown at the side, and rows open on double click. */
+  /**
+   * Renders a details pane for the active row. In a wide window, the pane is beside the table, and opening a
+   * row requires a double click.
+   */
   readonly pane?: (props: PaneProps<Row>) => ReactNode
-  /** If true and the window is too narrow for a side pane, Space opens the pane below the table and Escape closes it. */
+  /** If true, a narrow window can show the pane below the table. Space opens the pane, and Escape closes it. */
   readonly paneBelow?: boolean
   readonly paneControl?: PaneControl
   /** An action menu at the end of each row. */
   readonly menu?: RowMenu<Row>
   /** Actions for the selected rows. If omitted, rows have no checkboxes. */
   readonly bulk?: (rows: readonly Row[], clear: () => void) => ReactNode
-  /** If set, the table gets a toolbar with this title as the page's `h1`, and stores its state in the URL. */
+  /**
+   * Adds a toolbar that shows this title as the page's `h1`. A table with a title also stores its state in the
+   * URL.
+   */
   readonly title?: ReactNode
   /** Links to sibling pages, next to the title. */
   readonly tabs?: ReactNode
@@ -126,8 +135,8 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
   const listWidth = isBeside ? (width ?? 0) * LIST_WIDTH_RATIO : (width ?? 0)
   const checkboxWidth = isSelectable ? CHECKBOX_WIDTH_PX : null
   const edgeWidth = OUTER_PADDING_PX + (checkboxWidth ?? OUTER_PADDING_PX)
-  // Join the widths into a string, so that the memoized layout changes only if a width does. A new layout
-  // re-renders every row.
+  // Join the widths into a string, so that the layout is recomputed only when a width changes.
+  // Recomputing the layout re-renders every row.
   const preferredWidthsKey = useMemo(
     () => getPreferredWidths(enabledColumns, rows).join(' '),
     [enabledColumns, rows],

@@ -19,7 +19,7 @@ interface Opened<Row> {
   readonly button: HTMLElement
 }
 
-/** Returns `columns` plus a column of menu buttons, and the element of the currently open menu. */
+/** Appends a column of menu buttons to `columns`. Returns the columns and the element for the open menu. */
 export function useRowMenu<Row>(
   columns: readonly Column<Row>[],
   menu: RowMenu<Row> | undefined,

@@ -64,7 +64,7 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
   const hasWrappingColumn = columns.some((column) => column.wrap === true)
   const fastScrollStart = useFastScroll(scroller)
   const reducedColumns = useMemo(() => getReducedColumns(columns, props.sortedBy), [columns, props.sortedBy])
-  // oxlint-disable-next-line react/incompatible-library -- it measures the DOM itself; this component is not compiled
+  // oxlint-disable-next-line react/incompatible-library -- the virtualizer measures the DOM itself, and React Compiler does not compile this component
   const virtualizer = useVirtualizer({
     count: ids.length,
     getScrollElement: () => scroller.current,
@@ -128,8 +128,8 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
   )
 
   const overscanPx = (OVERSCAN_ROWS + 1) * rowHeight
-  // During fast scrolling, some columns are left blank. A row still renders fully if it was on screen when fast
-  // scrolling started, or if it has wrapping text, because blank cells would change its height.
+  // During fast scrolling, some cells are left blank to save time. Rows that were already on screen are exempt.
+  // Rows with wrapping text are exempt too, because blank cells would change their height.
   const rendersFully = ({ start }: { readonly start: number }): boolean =>
     fastScrollStart === null ||
     hasWrappingColumn ||
@@ -180,8 +180,8 @@ function getReducedColumns<Row>(columns: readonly Column<Row>[], sortedBy: strin
   const isEssential = ({ id, hideable, unlabelled }: Column<Row>, index: number): boolean =>
     index === 0 || id === sortedBy || (hideable === false && unlabelled !== true)
   const last = columns.findLastIndex(isEssential)
-  // If the last rendered column is right-aligned, add an empty cell after it. Otherwise the extra padding of a
-  // row's last cell would shift the value.
+  // The last cell of a row has extra padding, which would shift a right-aligned value.
+  // To prevent the shift, add an empty cell if the last rendered column is right-aligned.
   return columns
     .slice(0, last + (columns[last]?.align === 'right' ? 2 : 1))
     .map((column, index) => (isEssential(column, index) ? column : { ...column, cell: () => null }))

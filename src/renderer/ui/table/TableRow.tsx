@@ -1,5 +1,5 @@
-// A table row with its checkbox, cells and optional reason line. It uses native elements because rows mount and unmount
-// constantly while scrolling.
+// A table row with a checkbox, cells and an optional second line that explains a problem.
+// It uses plain HTML elements for speed, because rows mount and unmount constantly during scrolling.
 import { shallowEqual } from '@mantine/hooks'
 import { memo, useLayoutEffect, useRef, type MouseEvent, type ReactNode } from 'react'
 import type { Column, RowReason } from './column.ts'
@@ -102,7 +102,10 @@ function PlainTableRow<Row>({ measure, ...props }: TableRowProps<Row>) {
   )
 }
 
-/** Excludes clicks on controls, the checkbox cell, and menus or dialogs that the row renders in a portal. */
+/**
+ * Returns false for a click on a control or on the checkbox cell. Also returns false for a click that bubbles
+ * up from a menu or dialog in a portal.
+ */
 const isOnRowItself = ({ target, currentTarget, ctrlKey, metaKey, shiftKey }: MouseEvent): boolean =>
   target instanceof Element &&
   currentTarget.contains(target) &&
@@ -116,7 +119,7 @@ interface HasRow {
   readonly row: unknown
 }
 
-/** Some pages rebuild their row objects for every cluster snapshot, so rows are compared shallowly. */
+/** Compares rows field by field, because some pages create new row objects on every cluster update. */
 function isSame({ row: oldRow, ...before }: HasRow, { row, ...after }: HasRow): boolean {
   return shallowEqual(before, after) && shallowEqual(oldRow, row)
 }

@@ -1,4 +1,5 @@
-// A suffix for table titles, such as `of your stacks`, if the user sees only part of the data. Otherwise null.
+// Text to append to table titles when the user can see only part of the data, such as `of your stacks`.
+// The value is null if the user can see everything.
 import { createContext } from 'react'
 
 export const TableScope = createContext<string | null>(null)

@@ -2,7 +2,7 @@
 import type { ReactNode } from 'react'
 import type { Status } from '../status.ts'
 
-/** An external store that a column sorts by. */
+/** A store that holds a column's sort values when they are not part of the rows. */
 export interface SortSource {
   readonly get: () => unknown
   readonly subscribe: (listener: () => void) => () => void
@@ -24,14 +24,17 @@ export interface Column<Row> {
   readonly text?: (row: Row) => string
   /** The width in pixels, or the minimum width if `characters` or `grow` is set. */
   readonly width: number
-  /** The length of a cell's text. If space allows, the column widens to fit the longest. */
+  /** Returns the number of characters in a row's cell. If space allows, the column widens to fit the longest text. */
   readonly characters?: (row: Row) => number
   /** Takes the remaining width. Use it for text of unbounded length. */
   readonly grow?: boolean
   readonly align?: 'left' | 'right'
   /** A wider variant of this column, used only if all columns still fit in the table. */
   readonly wide?: Pick<Column<Row>, 'label' | 'width' | 'cell'>
-  /** If the table is too narrow, columns with higher numbers are hidden first. With 0 (default), the column always stays. */
+  /**
+   * If the table is too narrow, columns with higher numbers are hidden first. A column with priority 0 (the
+   * default) is never hidden to save space.
+   */
   readonly priority?: number
   /** False omits the column from the column picker. */
   readonly hideable?: boolean

@@ -36,8 +36,8 @@ export interface ColumnWidths {
 }
 
 /**
- * Gives each column its minimum width, then grows it toward its preferred width. The remainder goes to flexible columns
- * (`grow` without `characters`).
+ * Gives each column its minimum width, and then widens it toward its preferred width.
+ * Any remaining space goes to the columns that set `grow` but not `characters`.
  */
 export function columnWidths<Row>(
   columns: readonly Sized<Row>[],
@@ -73,7 +73,7 @@ export interface TableLayout<Row> {
 
 /**
  * @param preferred from `getPreferredWidths`
- * @param available the total width. With 0 (not measured yet), all columns are shown.
+ * @param available the width of the table, or 0 if it has not been measured yet. A width of 0 shows all columns.
  */
 export function tableLayout<Row>(
   columns: readonly Column<Row>[],
@@ -81,7 +81,8 @@ export function tableLayout<Row>(
   available: number,
 ): TableLayout<Row> {
   const requested = new Map(columns.map(({ id }, index) => [id, preferred[index] ?? 0]))
-  // Widen name columns to fit their text first, even if optional columns such as sparklines then no longer fit.
+  // Name columns get enough width for their text first. This may leave no room for optional columns such as
+  // sparklines.
   const adjustedColumns = columns.map((column) =>
     column.hideable === false && column.characters !== undefined
       ? {
@@ -101,7 +102,8 @@ export function tableLayout<Row>(
 }
 
 /**
- * Builds `grid-template-columns`, with a filler track before the menu column or at the end.
+ * Builds `grid-template-columns`. An extra track fills any unused width. That track comes last, or just before
+ * the menu column if there is one.
  * @param checkboxWidth null if there is no checkbox column
  */
 export function gridTracks(

@@ -1,4 +1,5 @@
-// Copies selected rows as tab-separated text for spreadsheets. The browser's default does not work with grid layout.
+// Copies the selected rows as tab-separated text for spreadsheets. Browsers do not do this for a table that
+// uses CSS grid.
 import type { ClipboardEvent } from 'react'
 import classes from './DataTable.module.css'
 

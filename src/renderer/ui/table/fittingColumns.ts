@@ -14,7 +14,8 @@ type ColumnSize = Pick<Column<never>, 'id' | 'width' | 'priority'>
 
 /**
  * @param columns in display order
- * @param available the total width in pixels. With 0 (not measured yet), all columns fit.
+ * @param available the width of the table in pixels, or 0 if it has not been measured yet. A width of 0 keeps
+ * all columns.
  * @returns the IDs of the columns that fit
  */
 export function fittingColumns(columns: readonly ColumnSize[], available: number): ReadonlySet<string> {
@@ -30,7 +31,10 @@ export function fittingColumns(columns: readonly ColumnSize[], available: number
 const widthOf = (columns: readonly ColumnSize[]): number =>
   columns.reduce((sum, column) => sum + column.width, 0)
 
-/** The last column with the highest priority number, or undefined if no column can be dropped. */
+/**
+ * Returns the column with the highest priority number. In a tie, the last column is chosen. Returns undefined
+ * if no column can be hidden.
+ */
 function findColumnToDrop(columns: readonly ColumnSize[]): ColumnSize | undefined {
   const highest = Math.max(0, ...columns.map((column) => column.priority ?? 0))
   return highest === 0 ? undefined : columns.findLast((column) => column.priority === highest)

@@ -40,7 +40,7 @@ export function useStableOrder(
   const retained = isInUse && last?.queryKey === queryKey ? last.order : null
   const order = stableOrder(retained, sorted, existing)
   const isSettled = last?.queryKey === queryKey && isSame(last.order, order)
-  // Setting state during render stores the previous order. This does not loop, because the next render sees no change.
+  // Save the order for the next render. Setting state here cannot loop, because `isSettled` is true on that render.
   if (!isSettled) setLast({ queryKey, order })
   return isSettled ? last.order : order
 }

@@ -1,5 +1,5 @@
-// Keyboard navigation for tables. Arrow keys move the active row, x or Space selects it, and Enter opens it. If the table has
-// a pane, Space opens the pane instead.
+// Keyboard navigation for tables. Arrow keys change the active row, and Enter opens that row.
+// The X key or Space selects the row. If the table has a details pane, Space opens the pane instead.
 import { useCallback, useLayoutEffect, useRef, useState, type KeyboardEvent, type RefObject } from 'react'
 
 export interface RowKeysInput {

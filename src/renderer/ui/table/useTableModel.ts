@@ -16,7 +16,10 @@ export interface TableModelInput<Row> {
 export interface TableModel<Row> {
   /** Filtered and sorted. */
   readonly ordered: readonly Row[]
-  /** The row count for each value of a facet, with the text filter and the other facets applied. */
+  /**
+   * Counts the rows for each value of a facet. Only rows that pass the text filter and all other facets are
+   * counted.
+   */
   readonly countsOf: (facet: Facet<Row>) => ReadonlyMap<string, number>
   /** The number of rows that would be shown if this facet's filter were cleared. */
   readonly totalOf: (facet: Facet<Row>) => number
@@ -44,7 +47,7 @@ export function useTableModel<Row extends object>(input: TableModelInput<Row>): 
       sortColumn?.sortBy === undefined
         ? filtered.rows
         : sortedBy(filtered.rows, sortColumn.sortBy, descending),
-    // oxlint-disable-next-line react/exhaustive-deps -- `sortBy` reads the external sort source
+    // oxlint-disable-next-line react/exhaustive-deps -- `sortBy` reads an external store, so sort again when it changes
     [filtered, sortColumn, descending, sortSourceValue],
   )
   const ordered = useMemo(

@@ -1,5 +1,6 @@
-// A table's filter, sort, facets and selection. A page's main table stores them in the URL, so that history, reloads and
-// links restore them. Embedded tables use local state.
+// Holds a table's filter, sort order, facets and selection.
+// The main table of a page stores this state in the URL, so it survives reloads and works with Back and with links.
+// Other tables use React state.
 import { useCallback, useEffect, useMemo, useRef, useState } from 'react'
 import { useSearchParams } from 'react-router'
 import type { TableSort } from './column.ts'

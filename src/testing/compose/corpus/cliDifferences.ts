@@ -1,5 +1,6 @@
-// Docker CLI releases differ in a few request fields that have no effect. Swarmdeck imitates the CLI release that
-// matches the daemon's API version. If a recording was made with a later CLI, these fields are not compared.
+// Docker CLI releases differ in a few request fields that have no effect.
+// Swarmdeck imitates the CLI release that matches the daemon's API version.
+// These fields are therefore ignored when comparing with requests recorded from a later CLI.
 import type { RecordedRequest } from './recordingEngine.ts'
 
 export const cliByApiVersion = { '1.41': '20.10', '1.45': '26.1', '1.51': '28.5' } as const

@@ -1,4 +1,5 @@
-// Loads a corpus file with its support files and converts it to requests in the format of a CLI recording.
+// Loads a sample stack file and converts it to API requests, in the same format as the requests recorded from
+// the Docker CLI.
 import { readdirSync, readFileSync } from 'node:fs'
 import type { StackSource } from '../../../shared/model/stack.ts'
 import { withObjectIds } from '../../../main/core/compose/convert/fileObjects.ts'

@@ -1,4 +1,5 @@
-// Deploys a stack twice, and records the state after the first deploy and the CLI's requests during the second.
+// Deploys a stack twice with the Docker CLI. Records the state after the first deploy, and the requests of the
+// second deploy.
 // To regenerate the recordings, run:
 //   node_modules/.bin/node src/testing/compose/corpus/updates.ts
 import { readFileSync, writeFileSync } from 'node:fs'

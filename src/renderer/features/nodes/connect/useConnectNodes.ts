@@ -23,7 +23,7 @@ import {
   type LoginChoice,
 } from './connectRows.ts'
 
-/** The key in `errors` for the shared credentials. */
+/** Errors in the credentials that all nodes share are stored under this key in `errors`. */
 export const sharedPath = 'shared'
 
 export interface ConnectNodes {

@@ -1,5 +1,6 @@
-// A matrix with sources as rows and targets as columns. It has one tab stop; arrow keys move between cells and
-// Enter opens one. With more than 12 nodes, the cells are compact and the headers are sticky.
+// Shows network test results as a grid. Rows are source nodes, and columns are target nodes.
+// The grid is a single tab stop. Arrow keys move between cells, and Enter opens the focused cell.
+// With more than 12 nodes, the cells are compact and the headers are sticky.
 import { memo, useState, type KeyboardEvent, type MouseEvent } from 'react'
 import classes from './ConnectivityGrid.module.css'
 import typography from '../../../ui/typography.module.css'
@@ -138,7 +139,7 @@ interface RowProps {
   readonly isSmall: boolean
 }
 
-/** Rows can have 100 cells, so they rerender only if a cell's appearance changes. */
+/** A row rerenders only if this key changes. Rendering is expensive, because a row can have 100 cells. */
 const renderKeyOf = (cells: RowProps['cells']): string =>
   cells.map((each) => (each === null ? '' : `${each.state}${each.squares.join()}${each.text}`)).join('|')
 

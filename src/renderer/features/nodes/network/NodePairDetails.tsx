@@ -1,4 +1,5 @@
-// Details for traffic from one node to another: why packets are lost, which firewall rule blocks them, and the fix.
+// Shows details of the traffic from one node to another.
+// Explains why packets are lost, which firewall rule blocks them, and how to fix the problem.
 import { Button, Checkbox } from '@mantine/core'
 import { useMutation } from '@tanstack/react-query'
 import { useState } from 'react'
@@ -180,6 +181,6 @@ function OpenPortForm({ remedy, port, name }: OpenPortFormProps) {
   )
 }
 
-/** Commands with operators or redirects need their own shell to run entirely as root. */
+/** Wraps a command in a shell if it has operators or redirects, so that sudo applies to the whole command. */
 const withSudo = (command: string): string =>
   /&&|[>|;]/.test(command) ? `sudo sh -c "${command.replaceAll(/["$\\`]/g, '\\$&')}"` : `sudo ${command}`

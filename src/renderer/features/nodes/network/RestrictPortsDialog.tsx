@@ -1,4 +1,4 @@
-// Restricts the swarm ports to the nodes, and edits the additional addresses that may reach them.
+// A dialog that blocks access to the swarm ports from outside the swarm. The user can allow extra addresses.
 import { TextInput } from '@mantine/core'
 import type { ActionInput } from '../../../../shared/actions/index.ts'
 import { monoText } from '../../../ui/form/inputProps.ts'

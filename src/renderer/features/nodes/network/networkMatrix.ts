@@ -40,7 +40,10 @@ export function portsBetween(test: NetworkTest, row: number, column: number): Po
 const MAX_FULL_MATRIX_NODES = 100
 const SAMPLED_NODE_COUNT = 30
 
-/** In large swarms, picks nodes with broken routes first, then untested nodes. Keeps the original order. */
+/**
+ * Selects the nodes to show, in their original order. If not all nodes fit, nodes that failed the test have
+ * priority, followed by untested nodes.
+ */
 export function shownNodes({ nodes, broken }: NetworkTest): readonly string[] {
   const all = nodes.map(({ id }) => id)
   if (all.length <= MAX_FULL_MATRIX_NODES) return all

@@ -1,4 +1,4 @@
-// One form row: a label, the input and, after an edit, the previous value with an undo button.
+// A form row with a label and an input. After an edit, the row also shows the previous value and an undo button.
 import { ActionIcon, Button } from '@mantine/core'
 import { IconArrowBackUp } from '@tabler/icons-react'
 import { useId, type ReactNode } from 'react'

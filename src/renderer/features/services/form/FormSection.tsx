@@ -12,7 +12,7 @@ export interface FormSectionProps {
   readonly fields: readonly string[]
   /** Shown at the right end of the header. */
   readonly action?: ReactNode
-  /** Whether the section starts expanded when editing a service. When creating a service, it always does. */
+  /** If true, the section starts expanded on the Edit page. On the Create page, every section starts expanded. */
   readonly isOpen?: boolean
   readonly children: ReactNode
 }

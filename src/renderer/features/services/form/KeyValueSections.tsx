@@ -149,7 +149,10 @@ function ExistingValueInput(
   )
 }
 
-/** Returns a note for read-only labels, which a stack or Swarmdeck manages. Returns null for editable labels. */
+/**
+ * Labels that are managed by a stack or by Swarmdeck are read-only. Returns a note that explains this, or null
+ * for an editable label.
+ */
 const getOwnerNote = (label: string): string | null => {
   if (label.startsWith('com.docker.stack.')) return 'set by its stack'
   return label.startsWith('swarmdeck.') ? 'set by Swarmdeck' : null

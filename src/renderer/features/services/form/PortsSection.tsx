@@ -1,4 +1,5 @@
-// The form section for ports, which are published on all nodes (ingress) or only on a task's node (host).
+// The form section for published ports. Ingress mode publishes a port on all nodes. Host mode publishes it only
+// on the nodes that run a task.
 import { NumberInput, Select } from '@mantine/core'
 import { AddButton } from '../../../ui/AddButton.tsx'
 import { FieldList } from './FieldRow.tsx'

@@ -65,6 +65,6 @@ export function toJsonLines(
   ]
 }
 
-/** Searches the whole previous array, so that items that only moved are not highlighted as changed. */
+/** Looks for `item` at any position in the `before` array, so that a reordered item is not highlighted as changed. */
 const findEqualItem = (item: unknown, before: unknown): unknown =>
   Array.isArray(before) ? before.find((each) => stableStringify(each) === stableStringify(item)) : undefined

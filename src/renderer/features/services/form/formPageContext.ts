@@ -14,7 +14,7 @@ export interface FieldChange {
 }
 
 export interface FormPageState {
-  /** True when creating a service, in which case changed fields are not highlighted. */
+  /** True when creating a service. Changed fields are highlighted only for an existing service. */
   readonly isNew: boolean
   /** The text in the "Find a setting" field. */
   readonly query: string

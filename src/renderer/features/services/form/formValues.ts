@@ -14,7 +14,10 @@ import { shellWords } from '../../../../shared/text/shellWords.ts'
 import { parseBytes } from '../../../../shared/text/units.ts'
 import type { FieldErrors } from '../../../ui/form/validation.ts'
 
-/** The input text of each single-value setting. A dotted name such as `limits.nanoCpus` becomes a nested object. */
+/**
+ * The text in each form field that holds a single value. A dotted name such as `limits.nanoCpus` becomes a
+ * nested object.
+ */
 type SettingTexts = {
   readonly [Field in Exclude<SingleField, `${string}.${string}`>]: string
 } & {
@@ -89,7 +92,10 @@ export type FormValues = SettingTexts & {
   readonly logOptions: readonly PairValues[]
 }
 
-/** Returns `values` plus the input text of each single-value setting. An unset setting gets '' or Docker's default. */
+/**
+ * Returns a copy of `values` that includes the text for every field that holds a single value. If a setting is
+ * not set, its text is empty or shows Docker's default.
+ */
 export const withSettingTexts = (values: object, valueOf: (field: SingleField) => unknown): FormValues =>
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- each field of the table is put at its path
   singleFields.reduce<Readonly<Record<string, unknown>>>(

@@ -1,4 +1,5 @@
-// Formats a list item for section summaries and for the previous value of an edited field.
+// Formats one item of a list setting, such as a port or a mount.
+// The text appears in section summaries, and as the previous value of an edited field.
 import { isRecord, textOf } from '../../../../shared/util/json.ts'
 
 /** For example, `8080:80/tcp`, `/data`, `db-password` or `LOG=info`. */

@@ -30,11 +30,14 @@ export interface ServiceEdits {
 
 export const pairFields = ['env', 'labels', 'containerLabels'] as const
 
-/** Returns the list as key-value pairs. The form stores `env` with `name` instead of `key`. */
+/**
+ * Returns the rows of `field` as key-value pairs. Rows of `env` need converting, because they use `name`
+ * instead of `key`.
+ */
 export const getPairs = (values: FormValues, field: PairField): readonly PairValues[] =>
   field === 'env' ? values.env.map(({ name, ...rest }) => ({ key: name, ...rest })) : values[field]
 
-/** @param baseline the service spec from before the edits, which provides each change's `from` value */
+/** @param baseline the service spec before the edits. The `from` value of each change is read from this spec. */
 export function computeEdits(baseline: Json, values: FormValues, names: SpecNames): ServiceEdits {
   const before = toFormValues(baseline, names)
   const errors: Record<string, string> = {}
@@ -78,7 +81,10 @@ export function computeEdits(baseline: Json, values: FormValues, names: SpecName
   return { changes, errors }
 }
 
-/** Returns the settings that have no field in ServiceDraft, as a list of changes to apply to the new service. */
+/**
+ * ServiceDraft does not cover every setting. Returns the remaining settings as changes to apply to the new
+ * service.
+ */
 export function getExtraSettings(values: FormValues, names: SpecNames): ServiceEdits {
   const { changes, errors } = computeEdits({}, values, names)
   const extra = formFields.filter(
@@ -101,7 +107,10 @@ export const findConflicts = (
 ): readonly ServiceChange[] =>
   changes.filter((change) => !isSameSetting(change, readSetting(live, change, names), change.from))
 
-/** Returns the live spec, with each edited setting reset to the value that the user started from. */
+/**
+ * Builds a new baseline from the live spec. Settings that the user has edited keep their value from before the
+ * edit.
+ */
 export const rebaseBaseline = (live: Json, changes: readonly ServiceChange[], names: SpecNames): Json =>
   changes.reduce((spec, change) => {
     const before = serviceChange.safeParse({ ...change, to: change.from ?? null })
@@ -148,7 +157,10 @@ export function formatSettingValue(change: ServiceChange, form: FormValues): str
   return change.field === 'image' ? versionOf(text, change.to) : text
 }
 
-/** Returns the tag of `image` if `other` has the same registry and name, and the full reference otherwise. */
+/**
+ * Returns only the tag of `image` if both images are from the same repository. Otherwise returns the full
+ * reference.
+ */
 function versionOf(image: string, other: string): string {
   const [previous, next] = [imageParts(image), imageParts(other)]
   return previous.registry === next.registry && previous.name === next.name ? previous.tag || 'latest' : image

@@ -39,7 +39,7 @@ export function toFormValues(spec: Json, names: SpecNames): FormValues {
   const log = readLogSetting(spec)
   const values = {
     name: textOf(spec['Name']),
-    // Strip the image digest, so that the tag is resolved to a digest again, as the Docker CLI does.
+    // Strip the digest so that the tag is resolved again. The Docker CLI does the same.
     image: textOf(value('image')).replace(/@.*$/, ''),
     mode: replicas === null ? 'global' : 'replicated',
     replicas: numberOf(replicas),

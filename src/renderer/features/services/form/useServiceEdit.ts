@@ -1,4 +1,4 @@
-// Form state for editing a service. Edited fields keep the user's input, and the rest track the live service.
+// Form state for editing a service. If the service changes meanwhile, only the unedited fields are updated.
 import { useForm } from '@mantine/form'
 import { useEffect, useEffectEvent, useMemo, useState } from 'react'
 import { stableStringify, type Json } from '../../../../shared/util/json.ts'
@@ -96,7 +96,8 @@ export function useServiceEdit(live: Json, names: SpecNames): ServiceEdit {
         },
       ]),
     )
-    // `form` changes identity on every render, but its setters always operate on the current values.
+    // `form` is omitted from the dependencies because it is a new object on every render. This is safe, because
+    // its setters always use the current values.
     // oxlint-disable-next-line react/exhaustive-deps
   }, [changes, conflicts, baseline, live, names, values])
 

@@ -1,4 +1,5 @@
-// The names and IDs of the current cluster's networks, secrets and configs. Service specs refer to them by ID.
+// Looks up the networks, secrets and configs in the current cluster. A service spec refers to them by ID, so
+// both names and IDs are needed.
 import { useMemo } from 'react'
 import type { SpecNames } from '../../../../shared/services/serviceSettings.ts'
 import { useCluster } from '../../../api/cluster.ts'

@@ -1,4 +1,4 @@
-// The wizard's second page. It checks the servers, prompts for missing input and shows the run's progress.
+// The wizard's second page. It checks the servers, prompts for missing input and shows the progress of the setup.
 import { Button } from '@mantine/core'
 import { IconPlayerStop, IconRefresh } from '@tabler/icons-react'
 import { useEffect, useMemo, useRef } from 'react'

@@ -1,4 +1,5 @@
-// Shows a problem that setup cannot fix, and how to fix it manually. The user may ignore connectivity problems.
+// Shows a problem that the wizard cannot fix, with instructions for fixing it manually.
+// For a connectivity problem, the user can choose to continue anyway.
 import { Button } from '@mantine/core'
 import type { Finding } from '../../../../shared/model/setup.ts'
 import { CopyButton } from '../../../ui/CopyButton.tsx'

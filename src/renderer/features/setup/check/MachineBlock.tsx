@@ -1,4 +1,4 @@
-// Shows one server's details, findings, fixes and prompts, and its progress during a run.
+// Shows one server with its details, problems, fixes and prompts. While setup runs, also shows the server's progress.
 import { Button, SegmentedControl, UnstyledButton } from '@mantine/core'
 import { IconCheck } from '@tabler/icons-react'
 import { useState } from 'react'
@@ -116,7 +116,8 @@ function Findings({ machine, state, keys, prompts, steps, hasJoined }: FindingsP
       !(prompt !== undefined && error !== null && isCoveredByPrompt(prompt, error.code)),
   )
   const hasNoLogin = state.check?.state === 'done' && state.check.facts === null && key === undefined
-  // An interrupted run may have applied some fixes after the server was last checked. Those fixes are not pending.
+  // If setup was interrupted, it may have applied some fixes since the last check. Do not show those fixes as
+  // pending.
   const isPending = (repair: Repair) =>
     !steps.some((each) => each.state === 'done' && each.title === repair.title)
   const recheck = () => void client.setup.check({ id: setup.id, machineIds: [id] }).catch(notifyError)

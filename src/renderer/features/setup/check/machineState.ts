@@ -1,4 +1,4 @@
-// Groups a server's check results into passed checks, problems that setup fixes, and problems to fix manually.
+// Sorts a server's check results into three groups: passed, fixable by the wizard, and fixable only by hand.
 import type { Finding, MachineCheck, Repair, Setup } from '../../../../shared/model/setup.ts'
 
 /** Whether a fix is selected. The user's choice overrides the default. */
@@ -51,7 +51,10 @@ export function summarizePassed({ passed }: MachineState): string {
   return [textOf('ssh'), textOf('docker')].filter((each) => each !== '').join('; ')
 }
 
-/** Counts only the new servers. `checks` also lists the nodes of an existing swarm. */
+/**
+ * Counts the new servers that have been checked. Existing swarm nodes also appear in `checks` but are not
+ * counted.
+ */
 export const countChecked = ({ choices, checks }: Setup): number =>
   checks.filter(
     ({ machineId, state, facts }) =>

@@ -85,7 +85,8 @@ function promptForError(
       if (auth?.kind === 'password')
         return { ...defaults, kind: 'password', rejection: `${defaults.target} did not accept the password.` }
       const methods = authMethodsSchema.safeParse(error.details).data?.accepts ?? []
-      // The SSH key was accepted but the interactive response was wrong. The next login attempt prompts again.
+      // The server accepted the SSH key but rejected the user's answer to an interactive prompt. The server
+      // will prompt again on the next login attempt.
       if (
         auth?.kind === 'interactive' ||
         (auth?.kind !== 'auto' && methods.join() === 'keyboard-interactive')
@@ -126,7 +127,10 @@ function promptTarget(choices: SetupChoices, machine: SetupMachine, hop: number)
   }
 }
 
-/** Finds the prompts that the same secret can answer. One-time codes cannot be shared between servers. */
+/**
+ * Finds the prompts for which the user can enter one shared secret. One-time codes cannot be shared between
+ * servers.
+ */
 export const similarPrompts = (
   prompts: readonly SecretPrompt[],
   prompt: SecretPrompt,
@@ -147,8 +151,8 @@ export function toSubmission(
 ): SecretSubmission {
   const ids = new Set(prompts.map((each) => each.machineId))
   const sharedLoginMachines = choices.machines.filter(({ way }) => way.kind === 'shared')
-  // Replace the shared password only if the user is answering for every server that uses it. Otherwise the old
-  // password may still be valid for the remaining servers.
+  // Replace the shared password only if the new password is for all servers that use the shared credentials.
+  // Otherwise the remaining servers may still need the old password.
   const isShared = sharedLoginMachines.length > 1 && sharedLoginMachines.every(({ id }) => ids.has(id))
   const loginChanges = prompts.filter((each) => each.changesLogin)
   const secrets = prompts.flatMap((prompt) => {

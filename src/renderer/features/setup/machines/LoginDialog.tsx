@@ -35,7 +35,7 @@ export function LoginDialog({ machine, onClose }: LoginDialogProps) {
     }
     // The update includes any passwords. The API stores them but never returns them.
     change(({ choices }) => withOwnLogin(choices, machine.id, own))
-    // Show save errors for the form as a whole, because their field paths do not match the fields of this form.
+    // Show a save error as a general form error, because the field paths in the error do not match this form.
     await waitForSave().then(onClose, (error: unknown) => form.setFailure(errorData(error)))
   }
   const switchToSharedLogin = () => {

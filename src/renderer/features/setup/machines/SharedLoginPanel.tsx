@@ -36,8 +36,8 @@ export function SharedLoginPanel() {
   const sharedLoginMachines = machines.filter((each) => each.way.kind === 'shared')
   const missingCount = sharedLoginMachines.filter((each) => setup.secretsMissing.includes(each.id)).length
   const hops = [values.login, ...values.jump]
-  // If no server reports a missing secret, the password must already be saved. This does not hold for key
-  // passphrases, because a missing passphrase is detected only when the key is first used.
+  // If no server reports a missing password, the password must already be saved.
+  // The same cannot be assumed for a key passphrase, which is reported as missing only when the key is first used.
   const isSecretSaved =
     isSaved ||
     (sharedLoginMachines.length > 0 && missingCount === 0 && hops.some((hop) => hop.auth === 'password'))
@@ -133,7 +133,7 @@ interface SharedLoginForm {
   readonly jump: readonly HopForm[]
 }
 
-/** The endpoint form requires a host, but the shared SSH settings do not include a host. */
+/** The shared SSH settings have no host. This placeholder satisfies the endpoint form, which requires a host. */
 const placeholderHost = 'machine'
 
 function sharedForm(shared: SharedLogin): SharedLoginForm {
@@ -166,7 +166,10 @@ function readShared({ login, jump }: SharedLoginForm, current: SharedLogin): Val
   }
 }
 
-/** Returns the entered passwords and passphrases by hop. Hop 0 is the server; jump hosts start at 1. */
+/**
+ * Returns the passwords and passphrases that the user entered for each SSH hop. The server is hop 0. Jump hosts
+ * are numbered from 1.
+ */
 const typedSecrets = ({ login, jump }: SharedLoginForm) =>
   [login, ...jump].flatMap(({ secret, auth }, hop) =>
     secret !== '' && (auth === 'password' || auth === 'key') ? [{ hop, secret }] : [],

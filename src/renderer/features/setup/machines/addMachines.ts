@@ -45,8 +45,8 @@ export function withConfiguredUsers(
 }
 
 /**
- * A server uses the shared SSH settings unless its input line overrides them. If the setup has no servers yet
- * and all new servers specify the same username, that name becomes the shared SSH username.
+ * Adds servers to the setup. Each server uses the shared SSH settings unless the user typed other settings for it.
+ * If the first servers to be added all have the same username, that name becomes the shared SSH username.
  */
 export function addHosts(choices: SetupChoices, hosts: readonly ParsedHost[]): AddResult {
   const logins = new Set(hosts.map((each) => each.user))

@@ -1,5 +1,6 @@
-// Groups the steps of a setup run by server. To find a step's server, looks up the planned step with the same
-// title, and otherwise searches the title for a server name.
+// Groups the steps of a running setup by server.
+// The server is taken from the planned step with the same title. As a fallback, the title is searched for a
+// server name.
 import type { Operation, OperationStep } from '../../../../shared/model/operation.ts'
 import type { Setup } from '../../../../shared/model/setup.ts'
 

@@ -88,8 +88,8 @@ export function CodeEditor(props: CodeEditorProps) {
   const view = useRef<EditorView | null>(null)
   const openPath = useRef(path)
   const states = useRef(new Map<string, EditorState>())
-  // The text last passed to `onChange`. If the `text` prop equals it, the editor is not updated, because that
-  // would overwrite anything typed in the meantime.
+  // Remembers the last text sent to `onChange`. When the parent passes that text back as a prop, the editor
+  // must ignore it. Otherwise anything typed in the meantime would be overwritten.
   const reportedText = useRef<string | null>(null)
 
   useEffect(() => {
@@ -292,7 +292,10 @@ function createExtensions(
   ]
 }
 
-/** Indents the new line after a key with no value. CodeMirror does this only if the key already has children. */
+/**
+ * Indents the new line when the user presses Enter after a key with no value. By default, CodeMirror indents
+ * only if the key already has children.
+ */
 function newLineUnderKey(editor: EditorView): boolean {
   const { state } = editor
   const { main, ranges } = state.selection

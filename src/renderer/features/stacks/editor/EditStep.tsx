@@ -1,4 +1,5 @@
-// The stack editor's first step: code editor, file list, problems, Swarm adaptation panel and diff view.
+// The first step of the stack editor. It shows the code editor, the file list, validation problems and a diff.
+// It also suggests changes that adapt the files to Swarm.
 import { Button, Menu, TextInput } from '@mantine/core'
 import { IconArrowsDiff, IconChevronDown, IconListCheck, IconWand } from '@tabler/icons-react'
 import { useId, useState } from 'react'

@@ -132,7 +132,7 @@ async function readStackSource(chosen: readonly ChosenFile[]): Promise<StackSour
 
 function FromFiles({ onStart }: { readonly onStart: StartHandler }) {
   const [isOver, setOver] = useState(false)
-  // The desktop app selects folders in `FromFolder` instead of here, because its native dialog provides the path.
+  // In the desktop app, `FromFolder` handles folder selection, because the native dialog returns the folder's path.
   const hasNativeChooser = usePathChooser() !== null
   const read = useMutation({
     mutationFn: async (pending: Promise<Selection>) => {

@@ -1,4 +1,5 @@
-// Lists the changes that adapt single-host Compose files to Swarm, each with a reason, a toggle and options.
+// Lists the changes needed to run single-host Compose files on Swarm.
+// Each change shows its reason and its options, and the user can turn it off.
 import { Button, Select, Switch, TextInput } from '@mantine/core'
 import { useDebouncedValue } from '@mantine/hooks'
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
@@ -201,7 +202,8 @@ function TestShareLink({ typed }: { readonly typed: string }) {
   )
 }
 
-// For services with a `build` section: builds the image on a node and pushes it to a registry.
+// A button that builds a service's image on a node and pushes it to a registry. The service must have a `build`
+// section.
 
 interface BuildButtonProps {
   readonly adaptation: Adaptation

@@ -20,7 +20,7 @@ export function UnusedFileNotice({ source, deployed, onChange }: UnusedFileNotic
     ...(deployed?.files ?? []).map(({ path }) => path),
   ])
   const yamlFiles = source.files.filter(({ path }) => isYaml(path))
-  // A file that another file mentions is used through `include` or `extends`, or as a config.
+  // A file counts as used if another file mentions it, for example in `include`, `extends` or a config.
   const unused = yamlFiles.find(
     ({ path, text }) =>
       !skipped.has(path) &&

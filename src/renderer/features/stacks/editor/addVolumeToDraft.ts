@@ -13,7 +13,7 @@ export interface VolumeForFile {
   readonly name: string
   /** The volume's driver options. Any password in them is replaced with a variable. */
   readonly options: Readonly<Record<string, string>>
-  /** True if the volume already exists, in which case its name must not get the stack prefix. */
+  /** True if the volume already exists. The stack name must not be prefixed to the name of an existing volume. */
   readonly keepsName?: boolean
   /** The password of the network share, if known. It is stored in a stack variable instead of the file. */
   readonly password?: string
@@ -28,7 +28,10 @@ const withPassword = (
 ): StackSource =>
   password === '' ? source : { ...source, env: { ...source.env, [variable]: escapePassword(password) } }
 const defaultPasswordVariable = 'SHARE_PASSWORD'
-/** Chooses the variable for the share's password. Avoids the default name if another share already uses it. */
+/**
+ * Chooses the name of the variable that holds the password of a network share. Uses the default name unless
+ * another share has taken it.
+ */
 const variableFor = ({ files }: StackSource, { name }: VolumeForFile): string =>
   files.some(({ text }) => text.includes(`\${${defaultPasswordVariable}}`))
     ? passwordVariable(name)
@@ -51,7 +54,8 @@ export function newDraftWithVolume(volume: VolumeForFile, target: string): Stack
 
 /**
  * Adds the volume to an existing stack's draft, creating the draft if needed. Throws if the files cannot be read.
- * @param mount the service's name in the file and the target path, or null to only declare the volume
+ * @param mount the service to mount the volume in (as named in the file) and the target path. If null, the
+ * volume is declared but not mounted.
  */
 export async function draftWithVolume(
   from: {

@@ -83,7 +83,10 @@ function constraints(nodes: LiveNames['nodes']): readonly Completion[] {
   }))
 }
 
-/** A completion for an existing cluster object. Also declares the object as `external`, as Compose requires. */
+/**
+ * Creates an autocomplete entry for an object that exists in the cluster. Accepting the entry also declares the
+ * object as `external`, as Compose requires.
+ */
 const externalCompletion = (kind: Kind, name: string): Completion => ({
   label: name,
   type: 'variable',
@@ -104,7 +107,10 @@ const externalCompletion = (kind: Kind, name: string): Completion => ({
   },
 })
 
-/** Inserts a share's volume options. The password is written as a variable to keep it out of the file. */
+/**
+ * Creates an autocomplete entry that inserts the volume options for a network share. A variable replaces the
+ * password, to keep it out of the file.
+ */
 const asVolumeOptions = ({ name, share }: LiveNames['shares'][number]): Completion => ({
   label: `driver_opts of ${name}`,
   type: 'text',

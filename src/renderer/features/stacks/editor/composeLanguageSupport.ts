@@ -1,4 +1,4 @@
-// Autocomplete and hover help for Compose files. Both use the table of Compose keys that validation uses.
+// Provides autocomplete and hover help for Compose files, based on the same table of keys as the validator.
 import type { Completion, CompletionContext, CompletionResult } from '@codemirror/autocomplete'
 import type { EditorState } from '@codemirror/state'
 import { hoverTooltip } from '@codemirror/view'
@@ -6,7 +6,10 @@ import { keyAt, keysUnder } from '../../../../shared/compose/composeKeys.ts'
 import { getClusterCompletions, emptyLiveNames, type LiveNames } from './clusterCompletions.ts'
 import { findKeyAt, getYamlPosition, type YamlPosition } from './yamlPath.ts'
 
-/** The names that autocomplete offers. `live` lists objects in the cluster; the other fields come from the files. */
+/**
+ * The names that autocomplete offers. `live` lists objects in the cluster. The other fields come from the stack
+ * files.
+ */
 export interface KnownNames {
   readonly services: readonly string[]
   readonly networks: readonly string[]

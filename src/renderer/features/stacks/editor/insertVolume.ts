@@ -88,7 +88,7 @@ const rangeOf = (node: unknown) => (isNode(node) ? (node.range ?? null) : null)
 
 /**
  * Adds a top-level volume declaration, replacing any with the same name.
- * @param entry the lines under the name, such as `driver: local`, nested with two spaces
+ * @param entry the YAML lines that define the volume, such as `driver: local`. Indent nested lines by two spaces.
  */
 export const withVolume = (text: string, name: string, entry: readonly string[]): string =>
   insertIntoFlowMapping(text, name, entry) ??

@@ -17,7 +17,10 @@ interface Positioned {
   readonly place: ComposeLocation | null
 }
 
-/** Problems without a position come first, then Compose files in merge order, then other files. */
+/**
+ * Sorts problems by location. Problems without a position come first. Problems in Compose files follow in merge
+ * order, and problems in other files come last.
+ */
 export const byPosition = (source: StackSource) => (a: Positioned, b: Positioned) =>
   fileRank(source, a) - fileRank(source, b) ||
   (a.place?.line ?? 0) - (b.place?.line ?? 0) ||
@@ -31,7 +34,10 @@ function fileRank(source: StackSource, { place }: Positioned): number {
   return source.compose.length + (other < 0 ? source.files.length : other)
 }
 
-/** Finds the next problem from the cursor, wrapping across files. Returns null if no problem has a position. */
+/**
+ * Finds the next problem from the cursor. The search continues through the other files and wraps around.
+ * Returns null if no problem has a position.
+ */
 export function findNextProblem(
   problems: readonly ComposeProblem[],
   source: StackSource,

@@ -66,8 +66,8 @@ const standardComposeNames = [
 ]
 
 /**
- * Picks the main Compose file and its override file. Prefers the file with a standard name that is closest to
- * the root, and falls back to the first YAML file.
+ * Picks the main Compose file and its override file. The main file is the least deeply nested file with a
+ * standard Compose name. If no file has such a name, the first YAML file is used.
  * Returns null if there is no YAML file.
  */
 export function sourceOfFiles(files: readonly StackFile[]): StackSource | null {
@@ -109,7 +109,7 @@ export async function selectionFromDrop(data: DataTransfer): Promise<Selection> 
   const entries = [...data.items].flatMap((item) => item.webkitGetAsEntry() ?? [])
   if (entries.length === 0) return selectionFromFiles(data.files)
   const [firstEntry] = entries
-  // A single dropped folder is the stack's root, so its name is not part of the paths.
+  // If the user drops a single folder, treat it as the root of the stack and omit its name from the file paths.
   const folder = entries.length === 1 && firstEntry?.isDirectory === true ? firstEntry : null
   const rootEntries = folder === null ? entries : await childrenOf(folder)
   const found = await Promise.all(rootEntries.map((entry) => filesUnder(entry, '')))

@@ -110,7 +110,7 @@ function hashOf(source: StackSource): string {
   return `${source.files.length}.${hash >>> 0}`
 }
 
-/** True if the draft was deployed successfully. For an unedited draft, any finished deploy counts, even a failed one. */
+/** Returns true if the draft was deployed successfully. If the draft has no edits, a failed deploy counts too. */
 export function isDeployed(
   draft: StackDraft,
   operations: readonly Pick<Operation, 'id' | 'state'>[],
@@ -127,8 +127,8 @@ const isSensitive = (name: string, value?: string): boolean => mayBeSecret(name,
 
 /**
  * Removes files and variables that may contain secrets. After a reload, validation reports them as missing.
- * `.env` is stored without its secret values. If a service also loads `.env`, the file is not stored
- * at all, because validation would not report the missing values.
+ * Normally, `.env` is stored with its secret values removed. If a service also loads `.env`, validation would
+ * not notice the missing values, so the whole file is omitted.
  */
 export function toStorableSource(source: StackSource): StackSource {
   const files = source.files.flatMap((file) => storedFile(source, file) ?? [])

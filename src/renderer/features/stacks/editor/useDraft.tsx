@@ -40,7 +40,7 @@ export function useDraft(key: string): DraftState {
       notifications.hide(id)
       const other = readDraft(key)
       restoreDraft(key, discarded)
-      // Undo overwrites any draft that the user has started since, so offer an Undo for the overwritten draft too.
+      // Restoring the discarded draft overwrites any newer draft. Let the user undo that overwrite too.
       if (other !== null) notifyDiscarded(other, path)
       void navigate(path)
     }

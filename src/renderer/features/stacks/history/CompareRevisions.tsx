@@ -148,7 +148,10 @@ export interface FilePair {
   readonly change: 'same' | 'changed' | 'added' | 'removed'
 }
 
-/** Pairs the files of both revisions by path. Sorts changed files first, and Compose files first in each group. */
+/**
+ * Pairs the files of two revisions by path. Changed files are sorted before unchanged files. Within each of
+ * these groups, Compose files come first.
+ */
 export function pairFiles(left: StackSource, right: StackSource): readonly FilePair[] {
   const paths = [...new Set([...right.compose, ...left.compose, ...pathsOf(right), ...pathsOf(left)])]
   const pairs = paths.map((path) => {

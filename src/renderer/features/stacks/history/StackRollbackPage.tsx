@@ -40,7 +40,8 @@ export function RestorePage() {
       ? `The editor has undeployed changes to ${stack}. Discard them first`
       : null
   const edit = () => {
-    // The empty fingerprint marks the draft as edited, since these files are not the latest revision.
+    // These files differ from the latest revision, so set `begun` to an empty fingerprint to mark the draft as
+    // edited.
     saveDraft(draftKey(connectionId, stack), { name: stack, source, begun: '' })
     void navigate(address.editStack(connectionId, stack))
   }

@@ -120,8 +120,8 @@ interface FailureProps {
 }
 
 /**
- * Shows the deploy error, and offers to rename a secret whose value changed. The plan cannot catch this
- * earlier, because Docker never reveals secret values.
+ * Shows the deploy error. If the deploy failed because a secret's value changed, offers to rename the secret.
+ * The plan cannot detect such a change in advance, because Docker never reveals secret values.
  */
 function Failure({ error, files }: FailureProps) {
   const details = renameDetails.safeParse(error.details)

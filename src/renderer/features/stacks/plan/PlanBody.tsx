@@ -1,4 +1,5 @@
-// Shows a plan's items on the left, and the selected item's fields and the findings on the right.
+// Shows a deploy plan in two columns. The left column lists the resources.
+// The right column shows the fields of the selected resource, and any errors and warnings.
 import { useState } from 'react'
 import type { PlanVolume, ComposeLocation, PlanItem, StackPlan } from '../../../../shared/model/stack.ts'
 import { SimpleTable } from '../../../ui/SimpleTable.tsx'
@@ -78,7 +79,8 @@ function ItemPanel({ item }: { readonly item: PlanItem }) {
   )
 }
 
-// Compares a volume's definition in the files with the volume on each node. Nodes with the same result share a row.
+// Compares a volume as defined in the stack files with the actual volume on each node.
+// Nodes with the same result share a row.
 
 type VolumeNode = PlanVolume['nodes'][number]
 

@@ -76,7 +76,7 @@ function Remark({ item, findings }: { readonly item: PlanItem; readonly findings
   )
 }
 
-/** Also compares the kind, because a volume, secret or config can have the same name as a service. */
+/** Matches by both name and kind, because a volume, secret or config can have the same name as a service. */
 export const isFindingForItem = (finding: PlanFinding, item: PlanItem): boolean =>
   finding.item === item.name &&
   (finding.kind === undefined ? item.kind !== 'volume' : finding.kind === item.kind)

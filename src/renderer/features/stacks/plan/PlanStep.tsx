@@ -1,4 +1,4 @@
-// The plan step: previews a deploy's changes and findings, and lets the user set options and deploy.
+// Shows what a deploy would change, along with errors and warnings. The user can set options and start the deploy.
 import { Button, Checkbox, Select } from '@mantine/core'
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { useState, type ReactNode } from 'react'
@@ -235,7 +235,10 @@ interface PlanState {
   readonly refetch: () => void
 }
 
-/** Files or a revision ID. Keep `source` referentially stable, because a new object triggers a new plan. */
+/**
+ * The files or the revision to deploy. Reuse the same `source` object across renders, because each new object
+ * triggers a new plan request.
+ */
 type PlanInput = { readonly source: StackSource } | { readonly revision: string }
 
 function usePlan(connectionId: string, stack: string, planned: PlanInput, choices: PlanOptions): PlanState {

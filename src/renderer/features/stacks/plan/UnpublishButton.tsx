@@ -1,4 +1,4 @@
-// Removes a service's database ports from the stack's files. The plan is then created again.
+// A button that removes a service's published database ports from the stack files. The deploy plan then refreshes.
 import { Button } from '@mantine/core'
 import { useMutation } from '@tanstack/react-query'
 import type { ServicePorts } from '../../../../shared/model/stack.ts'

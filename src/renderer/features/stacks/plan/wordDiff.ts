@@ -12,7 +12,10 @@ export interface WordDiff {
 /** Longer values are compared only by their common prefix and suffix. */
 const MAX_DIFF_WORDS = 400
 
-/** Compares whole words, so that `5.8.2` → `5.9.0` highlights the version instead of two digits. */
+/**
+ * Compares whole words. For `5.8.2` → `5.9.0`, the entire version is highlighted, not just the two changed
+ * digits.
+ */
 export function diffWords(now: string, after: string): WordDiff {
   const a = splitWords(now)
   const b = splitWords(after)

@@ -1,5 +1,5 @@
-// Explains who can access a template's app and what to do first. Shown in the template form, after the deploy
-// and on the stack page.
+// Explains who can access an app that is deployed from a template, and what to do on the first visit.
+// The notice appears in the template form, after the deploy, and on the stack page.
 import { Button } from '@mantine/core'
 import { useLocalStorage } from '@mantine/hooks'
 import { useQuery } from '@tanstack/react-query'
@@ -61,7 +61,7 @@ export function FirstVisitNotice({ connectionId, stack, collapsible = false }: F
       query?.queryKey[1] === connectionId && query.queryKey[3] === stack ? previous : undefined,
     retry: false,
   })
-  // Store a service ID instead of a boolean. A recreated stack has new service IDs, so the notice appears again.
+  // Record the dismissal as a service ID. If the stack is recreated, its service IDs change and the notice reappears.
   const [hiddenFor, setHiddenFor] = useLocalStorage({
     key: `swarmdeck.firstVisitHidden.${connectionId}.${stack}`,
     defaultValue: '',

@@ -52,7 +52,8 @@ export function TemplatePane({ template, form: editedForm, onForm, onClose }: Te
   const cluster = { nodes, services, freeDisk }
   const [defaults] = useState(() => createDefaultForm(template, cluster))
   const [wasSubmitted, setSubmitted] = useState(false)
-  // Disk metrics may arrive after the pane opens, so keep updating the suggested node until the user edits a field.
+  // The suggested node depends on disk metrics, which may load late. Keep updating the suggestion until the
+  // user edits a field.
   const form = editedForm ?? { ...defaults, node: nodeChoices[0]?.hostname ?? '' }
   const set = (patch: Partial<TemplateForm>) => onForm({ ...form, ...patch })
   const errors = validateTemplateForm(template, form, cluster)

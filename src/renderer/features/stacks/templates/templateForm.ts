@@ -1,5 +1,6 @@
-// Validation and defaults for the template form: an unused name, free ports, the node with the most free disk
-// space, and random passwords.
+// Validates the template form and provides its defaults.
+// The defaults include an unused name, free ports and random passwords. The default node has the most free disk
+// space.
 import { defaultDomain } from '../../../../shared/apps/newAppDefaults.ts'
 import { domainName } from '../../../../shared/model/proxy.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
@@ -22,7 +23,10 @@ export interface TemplateForm {
   readonly stack: string
   readonly domain: string
   readonly node: string
-  /** Whether to publish a port in addition to the domain. Without a domain, a port is always published. */
+  /**
+   * If true, a port is published even though the app has a domain. An app without a domain always publishes a
+   * port.
+   */
   readonly isPublished: boolean
   readonly port: number | string
   readonly values: Readonly<Record<string, string>>
