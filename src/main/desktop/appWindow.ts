@@ -1,4 +1,5 @@
-// One window of the app: its page, its unsaved changes, and the events that the shell sends to it.
+// Wraps one app window. Tracks its page and unsaved changes, and sends events from the main process to the
+// page.
 import { EventEmitter, once } from 'node:events'
 import type { BrowserWindow } from 'electron'
 import type { DesktopEvent } from '../../shared/contract/desktop.ts'
@@ -13,7 +14,10 @@ export class AppWindow {
   #onCloseRefused: (() => void) | null = null
   #discardsChanges = false
 
-  /** @param onCloseRequest called instead of closing when the user closes the window */
+  /**
+   * @param onCloseRequest called when the user tries to close the window. The window does not close
+   * automatically.
+   */
   constructor(native: BrowserWindow, onCloseRequest: () => void, log: Log) {
     this.native = native
     native.on('close', (event) => {

@@ -1,5 +1,5 @@
-// Creates the application with the desktop's dependencies, and serves it to the windows. The shell imports this module lazily,
-// so that the window appears while the bulk of the code loads.
+// Creates the application backend with the desktop dependencies and connects the windows to it. This module
+// is imported lazily, so that the window can appear while most of the code is still loading.
 import { homedir } from 'node:os'
 import { app, net, safeStorage } from 'electron'
 import { desktopContract, type DesktopContract } from '../../shared/contract/desktop.ts'
@@ -15,7 +15,10 @@ import { keychainSecrets } from '../core/store/keychain.ts'
 import { version } from '../core/version.ts'
 import { systemFetch } from './systemFetch.ts'
 
-/** The small-heap V8 flags are set after startup, because they add garbage collections and invalidate the compile cache. */
+/**
+ * Delay before setting the V8 flags that keep the heap small. During startup, these flags would cause extra
+ * garbage collections and invalidate the compile cache.
+ */
 const V8_MEMORY_FLAGS_DELAY_MS = 2000
 
 export interface DesktopApplication extends App {

@@ -7,13 +7,19 @@ import { join } from 'node:path'
 interface CompileCacheOptions {
   /** Must contain nothing but this cache, because the folder is deleted when the build changes. */
   readonly folder: string
-  /** The entry bundle. It imports the other bundles by their content hashes, so it identifies the build. */
+  /**
+   * The entry bundle, which is used to identify the build. It imports the other bundles by content hash, so it
+   * changes whenever they do.
+   */
   readonly entryFile: string
   readonly platform: NodeJS.Platform
   readonly env: NodeJS.ProcessEnv
 }
 
-/** Affects modules that load afterward. Node writes the cache when the process exits. */
+/**
+ * Enables the compile cache for modules that load after this call. Node writes the cache when the process
+ * exits.
+ */
 export function startCompileCache({ folder, entryFile, platform, env }: CompileCacheOptions): void {
   // No cache on macOS: keychain access relies on the app's signature, which does not cover cached bytecode.
   if (platform === 'darwin') return

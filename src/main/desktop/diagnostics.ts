@@ -1,5 +1,5 @@
-// The text of "Copy diagnostics". Users paste it into public bug reports, so it has no secrets, and no names or addresses of
-// clusters.
+// Builds the text for the "Copy diagnostics" command. Users paste this text into public bug reports, so it
+// must not contain secrets, cluster names or cluster addresses.
 import { existsSync, readFileSync } from 'node:fs'
 import { homedir, release } from 'node:os'
 import { z } from 'zod'

@@ -1,5 +1,6 @@
-// Native message boxes. They always have a parent window: without one, a box can fall behind the window, and on macOS it
-// blocks the main process, including rules, backups and SSH connections.
+// Shows native message boxes. Every box gets a parent window, because a box without a parent can be hidden
+// behind the app. On macOS, such a box also blocks the main process, which stalls rules, backups and SSH
+// connections.
 import { dialog, shell, type BrowserWindow, type MessageBoxOptions } from 'electron'
 
 export interface Message<Choice extends string> {

@@ -32,7 +32,8 @@ export function summarizeHealth(
   const clusters = saved
     .map(({ connection: { id, name, demo }, glance }) => {
       const { status, word } = getClusterStatus(glance)
-      // Ignore the demo, whose problems are intentional, and clusters that the user disconnected.
+      // Ignore clusters that the user disconnected. Also ignore the demo cluster, because its problems are
+      // intentional.
       const counts = !demo && (status !== 'idle' || isOffline(glance.link))
       return { id, label: `${name}: ${word}`, health: HEALTH_BY_STATUS[status], counts }
     })

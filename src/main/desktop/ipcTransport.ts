@@ -1,5 +1,5 @@
-// The main process's end of a window's IPC transport. The page sends a session ID with each frame. A new ID
-// (after a reload, or after its transport was closed) starts a new transport.
+// Implements a window's IPC transport in the main process. The page sends a session ID with each frame, and
+// a new ID starts a new transport. The page uses a new ID after a reload or after its transport was closed.
 import { ipcMain, type IpcMainEvent, type WebContents } from 'electron'
 import { TransportListeners, type RpcTransport } from '../../shared/rpc/transport.ts'
 import type { Log } from '../core/deps.ts'
@@ -15,7 +15,7 @@ interface Session {
   readonly served: Promise<void>
 }
 
-/** Accepts frames only from the window's main frame, and only while it shows one of Swarmdeck's pages. */
+/** Accepts IPC messages only from the window's top-level page, and only if that page belongs to Swarmdeck. */
 export function acceptIpcTransports(
   contents: WebContents,
   serve: (transport: RpcTransport) => Promise<void>,

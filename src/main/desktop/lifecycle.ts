@@ -1,4 +1,5 @@
-// Decides what closing a window and quitting do, and asks the user before anything is interrupted.
+// Handles closing a window and quitting the app. Asks the user for confirmation before any work is
+// interrupted.
 import { app, Menu, powerMonitor } from 'electron'
 import type { App } from '../app.ts'
 import type { AppStatus } from '../core/jobs/appStatus.ts'
@@ -40,8 +41,9 @@ export class Lifecycle {
       event.preventDefault()
       this.#ask(() => this.#confirmQuit())
     })
-    // Exit without confirmation on a signal or system shutdown. Because these handlers are registered after the
-    // app is ready, they replace Electron's handlers, which would kill the process on a second signal.
+    // Exit without confirmation on a signal or system shutdown. Electron's own signal handlers would kill the
+    // process on a second signal. Registering these handlers after the app is ready replaces Electron's
+    // handlers.
     for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP']) process.on(signal, () => this.#exitNow())
     powerMonitor.on('shutdown', (event?: Electron.Event) => {
       event?.preventDefault()
@@ -165,7 +167,10 @@ export class Lifecycle {
   }
 }
 
-/** Describes the background work that quitting would stop, as the start of a sentence. Null if there is none. */
+/**
+ * Returns the start of a sentence that describes the background work that quitting would stop. Returns null
+ * if no background work is running.
+ */
 function describeBackgroundWork({ enabledRules, monitoredClusters }: AppStatus): string | null {
   const backgroundWork = [
     ...(enabledRules > 0 ? ['runs your rules'] : []),

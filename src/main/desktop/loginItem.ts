@@ -14,7 +14,10 @@ export interface LoginItem {
 export interface LoginItemDeps extends SystemInfo {
   readonly app: Pick<App, 'getLoginItemSettings' | 'setLoginItemSettings'>
   readonly executable: string
-  /** The arguments that start this instance: the app's folder if it is not packaged, and `--data`. */
+  /**
+   * The command-line arguments needed to start this instance, such as `--data`. An unpackaged build also needs
+   * the app's folder.
+   */
   readonly args: readonly string[]
 }
 

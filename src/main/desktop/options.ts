@@ -29,7 +29,8 @@ const USAGE = `Options of the Swarmdeck desktop app:
   --help       show this help`
 
 /**
- * Returns the text and exit code for arguments such as --help that do not open a window. Null otherwise.
+ * Handles arguments such as --help, which print text instead of opening a window. Returns the text and the
+ * exit code, or null if the app should start normally.
  * @param args the arguments after the name of the executable
  */
 export function getCliOutput(

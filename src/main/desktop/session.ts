@@ -29,7 +29,8 @@ export function registerAppScheme(): void {
 
 export function configureSession(assets: Assets): void {
   const { defaultSession } = session
-  // Otherwise Chromium downloads a dictionary from Google at startup, even with spell checking turned off.
+  // Clear the language list. Otherwise Chromium downloads a dictionary from Google at startup, even with spell
+  // checking turned off.
   defaultSession.setSpellCheckerLanguages([])
 
   const isGranted = (permission: string, url: string): boolean =>

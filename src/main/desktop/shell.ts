@@ -31,7 +31,8 @@ interface ShellOptions {
 /** Rejects if the application cannot start. */
 export async function startShell({ options, dataDir, outDir }: ShellOptions): Promise<void> {
   const log = openLog(dataDir)
-  // An error outside any request, such as a socket that closes twice, must not stop the other clusters.
+  // Only log errors that occur outside a request, such as a socket that closes twice. Crashing would
+  // disconnect every cluster.
   process.on('unhandledRejection', (error) => log('error', 'Unhandled rejection', { error }))
   process.on('uncaughtException', (error) => log('error', 'Uncaught exception', { error }))
   log('info', 'The desktop app started', { version, electron: process.versions.electron })
@@ -45,7 +46,8 @@ export async function startShell({ options, dataDir, outDir }: ShellOptions): Pr
   const isHidden =
     options.hidden || (process.platform === 'darwin' && app.getLoginItemSettings().wasOpenedAtLogin)
   const application = (async () => {
-    // Loading the application blocks this process. Serve the page's script first, so that both load in parallel.
+    // Loading the backend blocks the main process. Serve the page's script first, so that the page and the
+    // backend load in parallel.
     if (!isHidden) await waitForPageScript(PAGE_HEAD_START_MS)
     const { openApplication } = await import('./application.ts')
     const opened = await openApplication({ dataDir, log, confirm })

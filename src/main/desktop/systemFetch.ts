@@ -19,8 +19,8 @@ const NODE_ERROR_CODES: Readonly<Record<string, string>> = {
 }
 
 /**
- * Built on `net.request`, because `net.fetch` sends the Authorization header along when a redirect leads to another host, and
- * cannot return a redirect to the caller.
+ * Uses `net.request`, because `net.fetch` has two problems. It forwards the Authorization header when a
+ * redirect leads to another host. It also cannot return a redirect response to the caller.
  */
 export const systemFetch: typeof fetch = async (input, init) => {
   let request = new Request(input, init)
@@ -77,7 +77,8 @@ async function send(
         name,
         [value].flat().join(', '),
       ])
-      // An exception, such as for a status above 599, rejects the request instead of escaping from this listener.
+      // This code can throw, for example if the status is above 599. Catch the exception and reject the request,
+      // so that it does not go unhandled.
       try {
         const stream = hasBody ? toWebStream(content, abort, signal) : null
         resolve({
@@ -109,7 +110,10 @@ function toWebStream(content: Readable, cancel: () => void, signal: AbortSignal)
   })
 }
 
-/** Node's fetch throws the reason of an abort, and otherwise a TypeError whose cause has a code. */
+/**
+ * Throws the same errors as Node's `fetch`. An aborted request throws the abort reason. Any other failure
+ * throws a TypeError with an error code in its `cause`.
+ */
 function fail(error: unknown, signal: AbortSignal): never {
   signal.throwIfAborted()
   const name = /net::(\w+)/.exec(String(error))?.[1]

@@ -1,5 +1,6 @@
-// Detects whether the desktop has a system tray. On Linux desktops without a tray (such as plain GNOME), Electron
-// creates the icon without an error, so closing to the tray would leave the app running but inaccessible.
+// Detects whether the desktop has a system tray. Some Linux desktops, such as plain GNOME, have no tray, but
+// Electron still creates the icon without an error. Closing to the tray would then leave the app running but
+// inaccessible.
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'

@@ -64,7 +64,7 @@ export class Windows {
     onOpened(window)
     native
       .loadURL(`${APP_ORIGIN}/#${route}`)
-      // Loading is also aborted by closing or reloading the window, which is not an error.
+      // Closing or reloading the window aborts the page load. That is not an error, so log it at debug level.
       .catch((error: unknown) => log('debug', 'The page did not finish loading', { error }))
     return window
   }

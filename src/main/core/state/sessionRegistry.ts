@@ -30,7 +30,7 @@ export class SessionRegistry<Session extends { readonly connectionId: string }> 
   readonly #stopListening: () => void
 
   /**
-   * @param readOnlyReason the end of the error sentence for a read-only connection
+   * @param readOnlyReason text that completes the error message if the connection is read-only
    * @param close closes a session by id
    */
   constructor(deps: SessionRegistryDeps, readOnlyReason: string, close: (id: string) => void) {

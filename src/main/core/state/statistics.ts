@@ -5,7 +5,7 @@ import type { ClusterState } from './clusterState.ts'
 import { memoize } from '../../../shared/util/memoize.ts'
 import { stackNames } from './stacks.ts'
 
-/** Jobs count toward the tasks, but not toward the replicas. */
+/** Tasks of job services are included in the task totals, but not in the replica totals. */
 export const clusterStatistics = (state: ClusterState): ClusterStatistics => ({
   ...count(state.services, state.nodes, state.networks, state.taskStates),
   asOf: state.asOf ?? new Date(0).toISOString(),

@@ -1,4 +1,5 @@
-// Queries, live cluster state and logs on a real swarm over SSH, checked against the Docker CLI.
+// Tests queries, live cluster state and logs on a real swarm over SSH. Compares the results with the Docker
+// CLI.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { LogItem } from '../../../shared/model/logLine.ts'
 import type { Engine } from '../docker/engine.ts'

@@ -1,4 +1,5 @@
-// The connection to a swarm. Uses the manager at the saved address, and fails over while it is down.
+// Manages the connection to a swarm. It normally uses the manager at the address that the user saved (the
+// "saved manager"). While that manager is down, the connection fails over to another manager.
 import { isDeepStrictEqual } from 'node:util'
 import type { AppError, AppErrorData } from '../../../shared/errors.ts'
 import type { Endpoint, LinkState, UnusableManager } from '../../../shared/model/connection.ts'
@@ -23,9 +24,12 @@ export interface OtherManagers {
   savedName(): string | null
   /** Whether the other managers have a quorum without the saved manager. */
   couldLead(): boolean
-  /** Finds a responding manager. Null if no other is known. Throws `NoFallbackManagerError` if none is usable. */
+  /**
+   * Finds another manager that responds. Returns null if no other manager is known.
+   * Throws `NoFallbackManagerError` if other managers are known but none is usable.
+   */
   find(signal: AbortSignal): Promise<FallbackManager | null>
-  /** Tests the routes to managers that were never reached, before a failover needs them. */
+  /** Tries to connect to managers that were never contacted, so that their routes are tested before a failover. */
   prepare(): void
 }
 
@@ -46,9 +50,15 @@ export const failoverTiming = {
   maxSearchDelayMs: 60_000,
   /** How often to check whether the saved manager is healthy enough to switch back to it. */
   checkIntervalMs: 2_000,
-  /** The saved manager must be stable this long before failback, because a restarting manager can flap. */
+  /**
+   * How long the saved manager must stay healthy before the connection switches back to it. A restarting
+   * manager can go up and down several times.
+   */
   stableMs: 15_000,
-  /** The upper limit for `stableMs`, which doubles if the manager fails again within `flapWindowMs`. */
+  /**
+   * The upper limit for `stableMs`. That delay doubles each time the manager fails again within
+   * `flapWindowMs`.
+   */
   maxStableMs: 300_000,
   flapWindowMs: 600_000,
   /** Timeout for requests that are still running on the old connection after failback. */
@@ -74,12 +84,18 @@ export class SwarmConnection {
   #checks: AbortController | null = null
   /** Why the saved manager is not in use: a connection error or a swarm error. */
   #savedError: AppErrorData | null = null
-  /** When the saved manager began reporting an error that a restart can cause (see `mayIndicateRestart`). */
+  /**
+   * The time when the saved manager first returned an error that may mean it is restarting (see
+   * `mayIndicateRestart`).
+   */
   #mayRestartSince: number | null = null
   #tried: readonly UnusableManager[] = []
   /** Whether the saved manager's connection was down at its last state change. */
   #wasDisconnected = false
-  /** True if the user switched back to the saved manager manually, even if it is unhealthy. */
+  /**
+   * True if the user manually switched back to the saved manager. That choice applies even if the manager is
+   * unhealthy.
+   */
   #isSavedForced = false
   #stableMs: number = failoverTiming.stableMs
   #returnedAt = -Infinity
@@ -121,7 +137,10 @@ export class SwarmConnection {
     this.#saved.connect()
   }
 
-  /** Retries the saved manager, or fails back immediately if it is already connected. */
+  /**
+   * Tries to reconnect to the saved manager. If that manager is already connected, switches back to it
+   * immediately.
+   */
   retryNow(): void {
     if (this.#fallback !== null && this.#saved.state.state === 'connected') {
       this.#isSavedForced = true
@@ -284,7 +303,8 @@ export class SwarmConnection {
     while (!signal.aborted) {
       const error = await this.#checkManager(this.#saved, signal)
       const other = this.#fallback
-      // If neither manager can read the swarm, fail back so that the user can fix the saved manager's error.
+      // If neither manager can read the swarm, switch back to the saved manager. The user can then see its error
+      // and fix it.
       const isNoBetter =
         error !== null && other !== null && (await this.#checkManager(other.link, signal)) !== null
       if (signal.aborted) return

@@ -7,7 +7,8 @@ import { withStoreErrors } from './database.ts'
 
 export interface AuditLog {
   /**
-   * Returns the new entry's ID. A write failure must not block the action, so it is logged and the ID is 0.
+   * Returns the new entry's ID. If the write fails, logs the error and returns 0, because an audit log failure
+   * must not block the action.
    */
   add(entry: Omit<AuditEntry, 'id' | 'at'>): number
   /** Records the outcome. Never throws. */
@@ -18,9 +19,12 @@ export interface AuditLog {
     limit: number
     before?: number | undefined
   }): AuditEntry[]
-  /** Returns failures and rollbacks after `since`, unless a later action on the same target has finished. */
+  /**
+   * Returns the actions that failed or were rolled back after `since`. An action is omitted if a later action
+   * on the same target has finished.
+   */
   failed(connectionId: string, since: string): AuditEntry[]
-  /** Marks entries as `detached` if their process was killed while they were `running`. */
+  /** Changes `running` entries to `detached` if the process that wrote them was killed. */
   detachInterrupted(): void
 }
 

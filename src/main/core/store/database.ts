@@ -1,5 +1,5 @@
-// Opens `swarmdeck.db` in the data folder, readable only by this OS account. A corrupt file, or one from a newer release,
-// is reported and never modified.
+// Opens `swarmdeck.db` in the data folder. Only the current OS account can read the file. If the file is
+// corrupt or comes from a newer release, Swarmdeck reports an error and does not modify it.
 import { chmodSync, closeSync, existsSync, mkdirSync, openSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
@@ -20,7 +20,8 @@ export function openDatabase(dataDir: string): DatabaseSync {
   preparePrivateFile(path)
   let database: DatabaseSync | undefined
   try {
-    // The desktop app and the browser host may share the file, so a writer waits for the other's lock.
+    // The desktop app and the web server may share this file. The timeout lets one process wait while the other
+    // holds the write lock.
     database = new DatabaseSync(path, { timeout: 3000 })
     const version = versionOf(database)
     if (version > schemaVersion) {
@@ -83,7 +84,10 @@ export function writeDurably<T>(database: DatabaseSync, write: () => T): T {
   }
 }
 
-/** One JSON value in the table `documents`. A value that does not match the schema reads as null. */
+/**
+ * Reads and writes one JSON value in the `documents` table. Reading returns null if the value does not match
+ * the schema.
+ */
 export function storedDocument<T>(database: DatabaseSync, name: string, schema: ZodType<T>) {
   return {
     read: (): T | null =>
@@ -106,7 +110,8 @@ function prepareFolder(dataDir: string): void {
     }
     const entries = readdirSync(dataDir)
     const stats = statSync(dataDir)
-    // Do not change the permissions of a shared folder such as /tmp or a home folder. The database file is private.
+    // Do not change the permissions of a shared folder such as /tmp or a home folder. The database file is still
+    // protected by its own permissions.
     const isOurs = (name: string): boolean => name === 'chromium' || name.startsWith('swarmdeck.')
     const ours = entries.includes(fileName) || entries.every(isOurs)
     const shared =

@@ -17,7 +17,7 @@ export interface SplitEndpoint {
   readonly sudo: string | null
 }
 
-/** Separates an endpoint from the secrets inside it. An empty secret counts as none. */
+/** Extracts the passwords and passphrases from an endpoint. An empty string is treated as no secret. */
 export function splitEndpoint(input: Endpoint): SplitEndpoint {
   if (input.kind !== 'ssh' && input.kind !== 'local') return { endpoint: input, hops: [], sudo: null }
   const { sudoPassword, ...bare } = input

@@ -1,6 +1,7 @@
-// An in-process registry with the subset of OCI Distribution 1.1 that docker push and pull use. Nodes reach it through
-// their SSH connection, so only missing layers are transferred and nothing needs to be installed. Blobs are stored in
-// one folder, named by digest.
+// An in-process image registry. It implements the part of OCI Distribution 1.1 that `docker push` and
+// `docker pull` use. Nodes reach the registry through their SSH connection, so nothing needs to be installed
+// on them. Only missing layers are transferred. All blobs are stored in one folder, and each file is named
+// after its digest.
 import { createHash, randomBytes, randomUUID, timingSafeEqual } from 'node:crypto'
 import { createReadStream, createWriteStream } from 'node:fs'
 import { mkdir, readdir, readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises'

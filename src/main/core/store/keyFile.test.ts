@@ -57,7 +57,8 @@ it('persists secrets across restarts without affecting the desktop’s secrets',
   })
   await using(file, ({ secrets }) => {
     expect(secrets.get('c1')).toBe('of the browser host')
-    // This must delete both the keychain copy and the key file copy, so that neither is sent to a different server.
+    // The password is stored twice: encrypted with the keychain, and encrypted with the key file. `forget` must
+    // delete both copies, so that neither is sent to a different server.
     secrets.forget('c1', 0)
   })
   await using(keychain, ({ secrets }) => expect(secrets.get('c1')).toBeNull())

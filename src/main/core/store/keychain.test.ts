@@ -17,7 +17,10 @@ afterEach(() => {
   rmSync(folder, { recursive: true, force: true })
 })
 
-/** Adds Chromium's version prefix, and decrypts only values that have this prefix or v10. */
+/**
+ * A fake `safeStorage`. Encryption adds a version prefix, as Chromium does. Decryption accepts only that
+ * prefix or v10.
+ */
 const safeStorage = (
   prefix: 'v10' | 'v11' | 'v12',
   ready: Promise<void> = Promise.resolve(),

@@ -20,8 +20,9 @@ export type SafeStorage = AsyncSafeStorage | SyncSafeStorage
 const NO_KEYRING = 'No unlocked keyring was found (GNOME Keyring, KWallet or another Secret Service).'
 
 /**
- * Returns the secret store for `createApp`. If the keychain does not respond within `timeoutMs`, for example while the
- * user types the keyring password, the app starts without it and adopts it later through `lateSecrets`.
+ * Returns the secret store for `createApp`. The keychain may not respond within `timeoutMs`, for example
+ * while the user types the keyring password. The app then starts without the keychain and receives it later
+ * through `lateSecrets`.
  */
 export async function keychainSecrets(
   safeStorage: SafeStorage,
@@ -47,7 +48,8 @@ function withAsyncCalls(safeStorage: SafeStorage): AsyncSafeStorage {
   if ('isAsyncEncryptionAvailable' in safeStorage) return safeStorage
   return {
     isAsyncEncryptionAvailable: async () => {
-      // Allow the hardcoded fallback key on Linux, as the async API does. `openKeychain` never saves secrets with it.
+      // Allow Chromium's hardcoded fallback key on Linux, as the async API does. This is safe because
+      // `openKeychain` never saves secrets with that key.
       safeStorage.setUsePlainTextEncryption(true)
       return safeStorage.isEncryptionAvailable()
     },
@@ -79,8 +81,9 @@ async function openKeychain(safeStorage: AsyncSafeStorage, platform: NodeJS.Plat
 }
 
 /**
- * On Linux, Chromium prefixes ciphertext with v11 for a keyring key and v12 for a desktop portal key. Without either, it
- * uses a hardcoded key and the prefix v10. On other systems, v10 means the keychain.
+ * Chromium adds a prefix to ciphertext that identifies the key. On Linux, v11 means a keyring key and v12
+ * means a desktop portal key. If neither key is available, Chromium uses a hardcoded key and the prefix v10.
+ * On other systems, v10 means a key from the keychain.
  */
 const usesHardcodedKey = (sealed: Uint8Array): boolean =>
   Buffer.from(sealed.subarray(0, 3)).toString('latin1') === 'v10'

@@ -1,5 +1,5 @@
-// Elects one process for exclusive work when the desktop app and the browser host share a data folder. Another process
-// takes over soon after the holder exits.
+// The desktop app and the web server can share a data folder, but some work must run in only one process.
+// The process that holds the lease does that work. If it exits, another process soon takes over the lease.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import type { Log } from '../deps.ts'

@@ -1,13 +1,18 @@
-// Identifies the Swarmdeck process that wrote a row, so that another process can take over after it exits.
+// Identifies the Swarmdeck process that wrote a database row. If that process exits, another process can
+// detect this and take over the work.
 import { randomUUID } from 'node:crypto'
 
 export const createInstanceId = (): string => `${process.pid} ${randomUUID()}`
 
-/** Older rows count as abandoned even if a process with their PID exists, because the PID was probably reused. */
+/**
+ * A row older than this counts as abandoned. If a process with the row's PID still exists, the PID was
+ * probably reused.
+ */
 const MAX_AGE_MS = 24 * 60 * 60_000
 
 /**
- * Whether the process that wrote the row has exited. `program` is its instance ID, and `at` is the time of the write.
+ * Returns true if the process that wrote a database row has exited. `program` is the instance ID of that
+ * process, and `at` is the time of the write.
  */
 export function hasInstanceExited(
   { program, at }: { readonly program: string; readonly at: string },

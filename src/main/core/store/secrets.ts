@@ -1,5 +1,6 @@
-// Stores passwords, passphrases and unlock keys by owner (see `owners`). They are encrypted in the database with the
-// keychain or a key file, or otherwise held only in memory. Never log them or send them out of the main process.
+// Stores passwords, passphrases and unlock keys, grouped by owner (see `owners`). Secrets are encrypted with
+// the keychain or a key file and saved in the database. If neither is available, they are held only in
+// memory. Never log secrets or send them out of the main process.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import { hopsOf } from './endpointSecrets.ts'
@@ -17,13 +18,16 @@ interface CachedSecret {
 const row = z.object({ owner: z.string(), hop: z.number(), sealed: z.instanceof(Uint8Array) })
 
 /**
- * Builds the keys under which secrets are stored. A connection uses its ID as the key. Each key has numbered slots
- * called hops, and a single secret is stored as hop 0.
+ * Builds the storage keys for secrets. The key for a connection is the connection ID. Each key has numbered
+ * slots, which are called hops. If a key has only one secret, that secret is stored as hop 0.
  */
 export const owners = {
   /** The credentials for a node that has custom connection settings (model/nodeLink.ts). */
   node: (connectionId: string, nodeId: string): string => `node:${connectionId}:${nodeId}`,
-  /** The credentials of a server in a setup, or the shared credentials if `machineId` is null. */
+  /**
+   * The credentials for one server during cluster setup. If `machineId` is null, the key is for the
+   * credentials that the servers share.
+   */
   setup: (setupId: string, machineId: string | null): string => `setup:${setupId}:${machineId ?? ''}`,
   /** The unlock key of a swarm created during setup. The `node:` prefix avoids a clash with server IDs. */
   setupSwarm: (setupId: string): string => `setup:${setupId}:node:swarm`,
@@ -44,7 +48,10 @@ export const owners = {
   alwaysOn: 'alwaysOn',
   /** The password of a CIFS share profile. */
   share: (profileId: string): string => `share:${profileId}`,
-  /** Hop 0 holds the variables supplied with a stack's files. Hop 1 holds the digests of its secrets. */
+  /**
+   * A stack revision has two slots. Slot 0 holds the variables that were supplied with the stack's files. Slot
+   * 1 holds the digests of the stack's secrets.
+   */
   revision: (revisionId: string): string => `revision:${revisionId}`,
   /** A swarm's unlock key. */
   swarm: (swarmId: string): string => `swarm:${swarmId}`,
@@ -52,13 +59,19 @@ export const owners = {
   swarmBeside: (swarmId: string): string => `swarm:${swarmId}:beside`,
   /** The unlock key that a swarm backup requires. */
   backup: (backupId: string): string => `backup:${backupId}`,
-  /** A backup destination's credentials for each SSH hop, or its S3 secret key (stored as hop 0). */
+  /**
+   * The credentials for a backup destination. An SSH destination has one secret per hop. An S3 destination
+   * stores its secret key as hop 0.
+   */
   destination: (name: string): string => `destination:${name}`,
   /** The passphrase that encrypts a destination's backups. */
   destinationPassphrase: (name: string): string => `destinationPassphrase:${name}`,
 }
 
-/** Unlock keys and revision variables may exist nowhere else, so the user cannot be asked for them again. */
+/**
+ * False for unlock keys and the variables of stack revisions, because Swarmdeck may hold the only copy of
+ * them.
+ */
 const canBeReentered = (owner: string): boolean =>
   !/^(swarm|backup|revision):|^setup:[^:]*:node:swarm$/.test(owner)
 
@@ -101,7 +114,10 @@ export class Secrets {
     )
   }
 
-  /** Switches to a keychain that became available after startup. Loads its secrets and saves newly entered ones. */
+  /**
+   * Switches to a keychain that became available after startup. Loads the secrets that it can decrypt, and
+   * saves the secrets that the user entered in the meantime.
+   */
   async adopt(secretStore: SecretStore): Promise<void> {
     const enteredSecrets = [...this.#cache].flatMap(([owner, hops]) =>
       [...hops].map(([hop, { secret }]) => ({ owner, hop, secret })),
@@ -111,7 +127,10 @@ export class Secrets {
     for (const { owner, hop, secret } of enteredSecrets) await this.save(owner, hop, secret)
   }
 
-  /** Owners whose secrets were deleted from the database because of weak encryption, and are now only in memory. */
+  /**
+   * The owners whose secrets exist only in memory. These secrets were deleted from the database because they
+   * were weakly encrypted.
+   */
   get unsaved(): readonly string[] {
     return [...this.#unsaved]
   }
@@ -150,8 +169,9 @@ export class Secrets {
   }
 
   /**
-   * Encrypts and saves a secret. If encryption is unavailable, the secret lasts only for this session. The desktop app
-   * (keychain) and the browser host (key file) store separate copies, so neither overwrites the other.
+   * Encrypts and saves a secret. If encryption is unavailable, the secret lasts only for this session. The
+   * desktop app encrypts with the keychain, and the web server encrypts with a key file. They store separate
+   * copies, so neither overwrites the other.
    * Errors: `store.failed`.
    */
   async save(owner: string, hop: number, secret: string): Promise<void> {
@@ -170,7 +190,10 @@ export class Secrets {
       if (secret !== null) await this.save(owner, hop, secret)
   }
 
-  /** Copies an owner's encrypted secrets, for both the desktop app and the browser host, unless `to` has secrets. */
+  /**
+   * Copies the encrypted secrets of owner `from` to owner `to`, for both the desktop app and the web server.
+   * Does nothing if `to` already has secrets.
+   */
   copy(from: string, to: string): void {
     withStoreErrors('copy the secrets', () => {
       const exists = this.#database.prepare('SELECT 1 FROM secrets WHERE owner = ?').get(to) !== undefined
@@ -189,7 +212,7 @@ export class Secrets {
     )
   }
 
-  /** Deletes the secrets of all owners with this prefix, for both the desktop app and the browser host. */
+  /** Deletes the secrets of all owners with this prefix, for both the desktop app and the web server. */
   forgetByPrefix(prefix: string): void {
     for (const owner of this.#cache.keys()) if (owner.startsWith(prefix)) this.#cache.delete(owner)
     withStoreErrors('remove the secrets', () =>
@@ -219,7 +242,10 @@ export class Secrets {
     this.#cache.clear()
   }
 
-  /** Re-encrypts a weakly encrypted secret. Without a keyring, deletes it from the database if the user can re-enter it. */
+  /**
+   * Re-encrypts a weakly encrypted secret. Without a keyring, re-encryption is not possible. The secret is
+   * then deleted from the database, but only if the user can enter it again.
+   */
   async #replaceWeakSecret(owner: string, hop: number, secret: string): Promise<void> {
     if (this.#secretStore.persistent) {
       const sealed = await this.#tryEncrypt(owner, secret)

@@ -7,7 +7,10 @@ import { withStoreErrors } from './database.ts'
 export interface SeenSwarms {
   /** Null if the connection has never reached a manager. */
   get(connectionId: string): string | null
-  /** Saves the ID if it has changed. Errors: `store.failed`, in which case the ID is still cached in memory. */
+  /**
+   * Saves the swarm ID if it has changed. Throws `store.failed` if the write fails, but still caches the ID in
+   * memory.
+   */
   record(connectionId: string, swarmId: string): void
   /** Call this when the connection's target changes. Errors: `store.failed`. */
   forget(connectionId: string): void

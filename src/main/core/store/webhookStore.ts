@@ -8,7 +8,10 @@ export interface WebhookStore {
   /** Empty if not set. */
   address(connectionId: string): string
   setAddress(connectionId: string, address: string): void
-  /** Newest first. `repository` is empty for the last rejected or ignored delivery. */
+  /**
+   * Returns the deliveries, newest first. The entry with an empty `repository` is the last delivery that was
+   * rejected or ignored.
+   */
   deliveries(connectionId: string): Array<{ readonly repository: string; readonly delivery: WebhookDelivery }>
   addDelivery(connectionId: string, repository: string, delivery: WebhookDelivery): void
   forgetDeliveries(connectionId: string): void

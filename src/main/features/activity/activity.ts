@@ -94,7 +94,10 @@ export class Activity {
     return this.#deps.getStore(connectionId).exitsSince(swarmId, serviceId, since)
   }
 
-  /** Yields recent events, then new events. An event that groups task exits is resent with the same id on each exit. */
+  /**
+   * Yields recent events, then new events as they occur. Repeated task exits are grouped into one event. That
+   * event is sent again with the same ID after each exit.
+   */
   async *watch(
     connectionId: string,
     filter: ActivityFilter,

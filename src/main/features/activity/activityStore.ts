@@ -129,7 +129,10 @@ export function createActivityStore(database: DatabaseSync): ActivityStore {
     }
   }
 
-  /** Thins out older task exits to one per hour. Exits are numbered, so the total can still be calculated. */
+  /**
+   * Keeps only one record per hour for older task exits. Each exit has a sequence number, so the total can
+   * still be calculated.
+   */
   const downsampleExits = (swarmId: string, serviceId: string): void => {
     database
       .prepare(

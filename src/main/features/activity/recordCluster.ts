@@ -20,7 +20,7 @@ export interface RecorderDeps {
   readonly log: Log
   /** Inspects a task's container on its node. Fails if the node is unreachable or the container is gone. */
   readonly containerEnd: (taskId: string, signal: AbortSignal) => Promise<ContainerExit>
-  /** Receives newly recorded events. An empty list means that the history has caught up. */
+  /** Receives newly recorded events. An empty list signals that the import of past events has finished. */
   readonly notify: (events: readonly SwarmEvent[]) => void
 }
 
@@ -30,7 +30,10 @@ export interface ContainerExit {
   readonly startedAt: number
 }
 
-/** Batches the events of a single change. Keep the delay short, because the next change overwrites PreviousSpec. */
+/**
+ * How long to collect the Docker events that belong to one change. Keep this short, because the next change
+ * overwrites the service's PreviousSpec.
+ */
 const EVENT_BATCH_MS = 100
 /** Delays recording a task exit, to leave time to detect whether a node restart caused it. */
 const EXIT_SETTLE_MS = 8_000
@@ -44,7 +47,10 @@ const MAX_DIFFED_OBJECTS = 200
 /** The maximum number of containers to inspect each time exits are recorded. */
 const MAX_INSPECTED_CONTAINERS = 5
 const INSPECT_TIMEOUT_MS = 5_000
-/** The network test's temporary service and network are not recorded, because its operation already is. */
+/**
+ * Matches the temporary service and network that the network test creates. Their events are skipped, because
+ * the test itself is already recorded.
+ */
 const NETWORK_TEST_NAME = /^swarmdeck-(verify-[0-9a-f]{8}|network-test)$/
 
 /** @returns a function that stops recording and writes the pending exits */
@@ -220,7 +226,10 @@ export function recordCluster({ store, feed, engine, log, containerEnd, notify }
     notify([])
   }
 
-  /** Builds events for services and nodes that were created or last updated in this period, by the manager's clock. */
+  /**
+   * Builds events for services and nodes that were created or last updated between `from` and `until`. Both
+   * times use the manager's clock.
+   */
   async function reconstructEvents(from: number, until: number): Promise<SwarmEvent[]> {
     const isInRange = (time: string): boolean => Date.parse(time) > from && Date.parse(time) < until
     const changed = [...feed.state.services.values()]
@@ -303,7 +312,10 @@ export function recordCluster({ store, feed, engine, log, containerEnd, notify }
   }
 }
 
-/** Skips "update started", which duplicates the preceding change, and the managers' internal network updates. */
+/**
+ * Skips "update started" events, because they duplicate the preceding change event. Also skips network
+ * updates that the managers make internally.
+ */
 const shouldRecord = ({ type, action, attributes }: SwarmEvent): boolean =>
   type === 'network'
     ? action === 'create' || action === 'remove'

@@ -67,7 +67,10 @@ export function buildMessage(
   }
 }
 
-/** Sorts new alerts before reminders, critical alerts first, and nodes before their services. */
+/**
+ * The sort order of alerts. New alerts come before reminders, and critical alerts come before other alerts.
+ * Node alerts come before service alerts.
+ */
 const rank = ({ alert: { severity, link }, isReminder = false }: AlertNotification): number =>
   (isReminder ? 4 : 0) + (severity === 'critical' ? 0 : 2) + (link?.kind === 'service' ? 1 : 0)
 

@@ -49,13 +49,19 @@ export interface AlertStore {
   updateSettings(update: (before: AlertSettings) => AlertSettings): void
   /** Firing alerts by key. */
   listFiring(connectionId: string): Map<string, StoredAlert>
-  /** Alerts that were resolved in the last day and whose resolution has not yet reached every channel. */
+  /**
+   * Returns the alerts that were resolved in the last day, if a channel has not yet received the "resolved"
+   * message.
+   */
   listPendingResolved(connectionId: string, now: number): StoredAlert[]
   /** Firing and recently resolved alerts, newest first. Includes alerts about Swarmdeck itself. */
   listRecent(connectionId: string): Alert[]
   /** Alerts that were firing at any time after `since`, oldest first. */
   listHistory(connectionId: string, since: string): { readonly key: string; readonly alert: Alert }[]
-  /** Alerts of one rule with a higher id or a later start than `mark`, oldest first. */
+  /**
+   * Returns one rule's alerts that are newer than `mark`, oldest first. An alert is newer if it has a higher
+   * ID or a later start time.
+   */
   listAfter(connectionId: string, ruleId: string, mark: Pick<Alert, 'id' | 'since'>): Alert[]
   /** Open alerts that are not muted. */
   countOpen(connectionId: string, now: number): number
@@ -66,10 +72,13 @@ export interface AlertStore {
   find(id: number): Alert | undefined
   create(connectionId: string, key: string, details: AlertDetails, now: number): void
   updateDetails(id: number, details: AlertDetails): void
-  /** @param shouldNotify whether the channels that received the alert also receive its resolution */
+  /** @param shouldNotify true to send a "resolved" message to the channels that received the alert */
   resolve(id: number, now: number, shouldNotify: boolean): void
   mute(ids: readonly number[], until: string | null): void
-  /** Records when a channel was notified. Pass null once the channel has been notified that the alert is resolved. */
+  /**
+   * Records when a channel was notified of these alerts. After sending the "resolved" message, pass null for
+   * `at`.
+   */
   markNotified(ids: readonly number[], channelId: string, at: string | null): void
 }
 
@@ -119,8 +128,8 @@ export function createAlertStore(database: DatabaseSync): AlertStore {
       Number(database.prepare(statement).run(...values).lastInsertRowid),
     )
   const alerts = (rows: readonly z.infer<typeof row>[]): Alert[] => rows.map((each) => each.alert)
-  // A new installation stores the default rules. Unstored defaults therefore belong to an upgraded installation,
-  // and keep the names that its alert history refers to.
+  // A new installation saves the default rules. If no rules are saved, the installation must therefore be an
+  // upgrade. Its default rules then keep their old names, because the alert history refers to those names.
   write(
     'INSERT OR IGNORE INTO alert_settings (id, document) SELECT 1, ? WHERE NOT EXISTS (SELECT 1 FROM connections)',
     serializeSettings({ rules: defaultAlertRules, channels: [] }),

@@ -1,4 +1,5 @@
-// From cluster state to notification, with a real database, a local webhook and a local command.
+// Tests alerts end to end, from cluster state to notification. Uses a real database, a local webhook and a
+// local command.
 import { createServer, type Server } from 'node:http'
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -115,7 +116,7 @@ it('fires after the waiting time, keeps firing while a problem flaps, and resolv
 function startPolling(): void {
   vi.useFakeTimers()
   const wake = new WakeDetector(() => true, log)
-  // Stop the wake detector's timer, so that the alert timer fires first after a sleep.
+  // Stop the timer that detects wake from sleep. After the simulated sleep, the alert timer then fires first.
   wake.close()
   const stop = alerts.start(() => true, wake)
   onTestFinished(() => {
@@ -213,7 +214,8 @@ it('previews how often a rule would have fired, from past alerts and from record
   const { rules } = alertStore.settings()
   const node = rules.find(({ id }) => id === 'node')!
   const cpu = rules.find(({ id }) => id === 'cpu')!
-  // Hourly values with two periods above 90%. The second one spans a gap and lasts over two hours.
+  // These hourly values have two periods above 90%. The second period includes a missing sample and lasts over
+  // two hours.
   const values = [10, 95, 10, null, 95, null, 95, 20]
   const past = async () => ({
     times: values.map((_, HOUR_MS) => HOUR_MS * 60 * MINUTE_MS),
@@ -274,7 +276,10 @@ it('does not fire or resolve other alerts while the cluster is unreachable', () 
   ])
 })
 
-/** A webhook with the documented limits of Discord and Slack. Queued replies override the next responses. */
+/**
+ * Starts a fake webhook server that enforces the documented limits of Discord and Slack. Tests can queue
+ * replies to override its next responses.
+ */
 async function startFakeChat() {
   const accepted: { text: string; cluster: string; state: string; content: string; total: number }[] = []
   const queuedReplies: { status: number; headers?: Record<string, string>; text: string }[] = []

@@ -233,7 +233,10 @@ export class Alerts {
     return this.#notifier.test(id)
   }
 
-  /** Restarts the delays before alerts fire or resolve, after a gap in monitoring. Defaults to all clusters. */
+  /**
+   * Resets the timers that delay the firing and resolving of alerts. Called after a gap in monitoring. Without
+   * `clusterId`, it applies to all clusters.
+   */
   #restartWaiting(clusterId?: string): void {
     for (const times of [this.#pendingSince, this.#clearedSince])
       for (const key of times.keys())
@@ -266,7 +269,8 @@ export class Alerts {
     })
     const isNodeLost = pending.some(({ isDue, finding }) => isDue && isIn(NODE_LOSS_FINDINGS, finding))
     for (const { key, details, finding, isDue } of pending) {
-      // Service problems caused by a lost node fire together with the node's alert, not minutes later.
+      // If a node failure caused a service problem, fire the service alert together with the node alert. Do not
+      // wait for the usual delay.
       if (!isDue && !(isNodeLost && isIn(DEPENDENT_FINDINGS, finding))) continue
       this.#pendingSince.delete(scopedKey(key))
       alertStore.create(cluster.id, key, details, now)
@@ -303,7 +307,10 @@ export class Alerts {
     return { cluster, firing: unmuted, resolved: ended }
   }
 
-  /** A channel that cannot be notified raises its own alert, which is shown only in Swarmdeck. */
+  /**
+   * Reports an alert for each notification channel to which delivery fails. These alerts are shown only in
+   * Swarmdeck.
+   */
   #findDeliveryFailures(clusterId: string): Observation[] {
     const ruleName = 'Alerts not delivered'
     const toObservation = (

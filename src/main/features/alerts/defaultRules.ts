@@ -1,5 +1,5 @@
-// The default alert rules. Their names are stored, sent to webhooks, and compared when a cluster moves to the
-// always-on host, so the names that earlier releases used must stay recognized.
+// The default alert rules. Swarmdeck must still recognize the rule names from earlier releases, because
+// names are stored and sent to webhooks. They are also compared when a cluster moves to the always-on host.
 import type { AlertRule } from '../../../shared/model/alert.ts'
 
 const rule = (id: string, name: string, when: AlertRule['when'], minutes: number, on = true): AlertRule => ({

@@ -8,7 +8,10 @@ const WEBHOOK_TIMEOUT_MS = 10_000
 const MAX_RESPONSE_LENGTH = 300
 const MAX_RETRY_AFTER_MS = 3_600_000
 
-/** Moves a URL's credentials to a Basic auth header, because `fetch` would reject the URL and leak it in the error. */
+/**
+ * Moves a URL's credentials to a Basic auth header. `fetch` rejects a URL that contains credentials, and its
+ * error message would leak the URL.
+ */
 export function splitCredentials(address: string): {
   url: string
   host: string
@@ -25,7 +28,8 @@ export function splitCredentials(address: string): {
 /**
  * Slack, Mattermost and Rocket.Chat display `text`, and Discord displays `content`.
  * @returns the response status and body
- * @throws AppError `alert.undelivered`, which never includes the secret URL. `details.waitMs` holds any Retry-After.
+ * @throws AppError `alert.undelivered`. The error omits the webhook URL, which is a secret. If the server
+ * sent a Retry-After header, `details.waitMs` holds the delay.
  */
 export async function callWebhook(address: string, message: Message, fetchUrl = fetch): Promise<string> {
   const { url, host, headers } = splitCredentials(address)

@@ -22,7 +22,10 @@ type Finding = ClusterHealth['reasons'][number]['kind']
 
 export interface Evaluation {
   readonly active: readonly Observation[]
-  /** Whether a problem cannot be evaluated right now, so its alert neither fires nor resolves. */
+  /**
+   * Returns true if the problem with this key cannot be evaluated right now. Its alert then neither fires nor
+   * resolves.
+   */
   readonly isUnknown: (key: string) => boolean
 }
 
@@ -80,7 +83,10 @@ export function evaluateRules(
   }
 }
 
-/** A problem of Swarmdeck itself, or null if there is none. Problems with different subjects are separate alerts. */
+/**
+ * The result of a check on Swarmdeck itself. Null means that the check found no problem. Each subject gets a
+ * separate alert.
+ */
 export type SelfCheck =
   | (Pick<AlertDetails, 'severity' | 'text' | 'because' | 'remedy'> & { readonly subject?: string })
   | 'unknown'
@@ -138,8 +144,9 @@ const observeFindings = (
     }))
 
 /**
- * Maps related findings to `nodeDown`, so that one outage raises one alert. A failing manager is first unreachable
- * and then down, and the reverse when it recovers. A node that left the swarm also appears as down at first.
+ * Maps related health findings to `nodeDown`, so that one outage raises one alert. Docker reports a failing
+ * manager first as unreachable and then as down. During recovery, the order is reversed. A node that left
+ * the swarm also appears as down at first.
  */
 export const topicOf = (kind: Finding): Finding =>
   kind === 'managerUnreachable' || kind === 'nodeLeft' ? 'nodeDown' : kind
@@ -196,7 +203,10 @@ export const subjectsOf = (
     ? [...nodes.values()].map(({ id, hostname: name }) => ({ kind: 'node', id, name }))
     : [...services.values()].map(({ id, name }) => ({ kind: 'service', id, name }))
 
-/** The usage of a node, or of a service's busiest task, as a percentage of its limit. Null if unknown. */
+/**
+ * Returns the resource usage of a node or service as a percentage of its limit, or null if unknown. For a
+ * service, the busiest task is used.
+ */
 type UsageLookup = (id: string, metric: Condition<'figure'>['figure']) => number | null
 
 function observeUsage(

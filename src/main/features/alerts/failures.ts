@@ -1,5 +1,5 @@
-// Finds operations that failed and have not succeeded since, so that unattended work such as an automatic deploy
-// raises an alert.
+// Finds operations that failed and have not succeeded since. This raises an alert when unattended work, such
+// as an automatic deploy, fails.
 import { newCommitOf } from '../../../shared/apps/appRecord.ts'
 import type { AlertRule } from '../../../shared/model/alert.ts'
 import type { App, AppCommits } from '../../../shared/model/app.ts'
@@ -28,7 +28,10 @@ export interface Failure {
 /** Duration of a failure alert if the operation is not retried. */
 export const FAILURE_ALERT_DURATION_MS = 24 * 3_600_000
 
-/** The audit log user for automation rules. Failures by this user raise an alert for the rule, not the operation. */
+/**
+ * The user name that automation rules have in the audit log. If an operation with this user fails, the alert
+ * is about the rule instead of the operation.
+ */
 export const RULE_USER = 'a rule'
 
 const DEPLOY_ACTIONS = new Set([
@@ -40,7 +43,7 @@ const DEPLOY_ACTIONS = new Set([
 ])
 
 /**
- * @param entries the most recent audit entry of each target, if it failed
+ * @param entries the latest audit entry of each target whose last operation failed
  * @param commits the last known state of the apps' repositories
  */
 export function findFailures(

@@ -14,7 +14,8 @@ export const alertsHandlers = (
   confirm: AppDeps['confirm'],
 ): Handlers['alerts'] => {
   /**
-   * A command channel lets the UI run code on this computer, so the user must confirm it.
+   * A notification channel of the "command" type runs a shell command on this computer, so the user must
+   * confirm it.
    * @throws AppError `cancelled`
    */
   async function confirmCommand({ kind, target }: Pick<ChannelDraft, 'kind' | 'target'>): Promise<void> {

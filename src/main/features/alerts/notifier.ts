@@ -43,7 +43,10 @@ const INITIAL_BACKOFF_MS = 60_000
 const MAX_BACKOFF_MS = 15 * 60_000
 /** Slack accepts one message per second. */
 const SEND_INTERVAL_MS = 1_100
-/** Quiet period before a group of alerts is sent, because an outage raises its alerts gradually. */
+/**
+ * How long to wait for further alerts before sending a group. One outage often raises several alerts in
+ * succession.
+ */
 const GROUP_WAIT_MS = 10_000
 /** The longest that grouping may delay the first alert of a group. */
 const MAX_GROUP_WAIT_MS = 30_000
@@ -52,7 +55,7 @@ const RESOLVED_GROUP_WAIT_MS = 2 * 60_000
 /** Retried messages are truncated to this length, in case the original was rejected as too long. */
 const RETRY_TEXT_LENGTH = 500
 
-/** Whether to wait for more alerts before sending the ones that fired at these times. */
+/** Returns true if sending should wait for more alerts. `times` holds the firing times of the pending alerts. */
 export function isStillGrouping(times: readonly number[], now: number): boolean {
   const ages = times.map((time) => Math.abs(now - time))
   return ages.length > 0 && Math.min(...ages) < GROUP_WAIT_MS && Math.max(...ages) < MAX_GROUP_WAIT_MS

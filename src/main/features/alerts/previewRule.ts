@@ -1,4 +1,5 @@
-// Estimates how often a rule would have fired: from recorded metrics for metric rules, otherwise from past alerts.
+// Estimates how often an alert rule would have fired. Metric rules are evaluated against recorded metrics.
+// For other rules, past alerts are counted.
 import { NO_CLUSTER, type AlertRule, type RulePreview } from '../../../shared/model/alert.ts'
 import type { MetricsHistory, MetricsSubject } from '../../../shared/model/metrics.ts'
 import type { AlertStore } from './alertStore.ts'

@@ -1,4 +1,4 @@
-// Determines when a cluster became unhealthy. Uses stored alerts, because a problem may predate this process.
+// Determines when a cluster became unhealthy. Uses stored alerts, because the problem may have begun before Swarmdeck started.
 // The alert store is queried once per problem, not for every cluster summary.
 import type { LiveSummary } from '../../core/state/health/clusterSummary.ts'
 import type { AlertStore } from './alertStore.ts'
@@ -21,7 +21,8 @@ export function trackUnhealthySince(
     }
     const cached = cache.get(connectionId)
     if (cached?.about === about) return cached.since
-    // A crashing service cycles through several findings, so match alerts by subject only.
+    // The kind of health finding keeps changing while a service crashes repeatedly. Match alerts only by the
+    // affected object.
     const startTimes = [...store.listFiring(connectionId)].flatMap(([key, { alert }]) => {
       const [, subject, finding] = key.split(' ')
       return subject === about && finding !== undefined ? [alert.since] : []

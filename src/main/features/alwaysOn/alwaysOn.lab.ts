@@ -1,4 +1,5 @@
-// The desktop app moves a cluster, with its password, key and rules, to a remote Swarmdeck over SSH.
+// Tests moving a cluster from the desktop app to a remote Swarmdeck over SSH. The move includes the
+// cluster's password, key and rules.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -113,7 +114,8 @@ secrets: { key: { file: key.txt } }
     await client.apps.saveLogin({ url: server.url, username: 'mia', token: 'git-token-4711' })
     await client.apps.saveLogin({ url: `http://${labNet}.1:9`, username: 'mia', token: 'not used' })
     await client.registries.logIn({ connectionId, server: registry, username: 'mia', password: 'pull-4711' })
-    // The always-on host cannot read a folder on this computer, or an SSH repository that it has no key for.
+    // The always-on host cannot read a folder on this computer. It also cannot read a Git repository over SSH
+    // without an authorized key.
     const bySsh = `ops@${addressOfNode(3)}:wiki.git`
     for (const [stack, url] of Object.entries({ shop: server.url, blog: server.folder, wiki: bySsh })) {
       const { git, ...read } = await client.stacks.readGit({ url: server.url, ref: '', path: '' })

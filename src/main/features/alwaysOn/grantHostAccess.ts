@@ -1,4 +1,5 @@
-// Gives the always-on host access to a cluster and its backup destinations: endpoints, host keys and authorized keys.
+// Gives the always-on host access to a cluster and its backup destinations. This module converts endpoints,
+// copies trusted SSH host keys, and authorizes the SSH key of the always-on host.
 import { z } from 'zod'
 import { resolveSshRoute, type RouteHop } from '../../core/ssh/sshRoute.ts'
 import { parseHostKey, readHostKeyRecord } from '../../core/ssh/hostKeys.ts'
@@ -130,8 +131,8 @@ export async function withHostKeyTrust<T>(
 }
 
 /**
- * Makes the always-on host trust the nodes' SSH host keys that this computer already trusts. The user confirms any
- * other keys on the Nodes page.
+ * Copies the SSH host keys of the nodes to the always-on host, if this computer already trusts them. The
+ * user must confirm any other keys on the Nodes page.
  */
 export async function trustNodes(
   connectionId: string,
@@ -176,7 +177,7 @@ export async function authorizeHostKey(
   }
   const routeTargets = route.flatMap(({ hop, index }, at) => {
     if (!usesKeyAuth(hop.auth)) return []
-    // A hop that comes from the SSH config needs no jump list, because the config defines its jump hosts.
+    // Skip hops that come from the SSH config, because the config already defines their jump hosts.
     const previousHops = route.slice(0, at).filter((each) => each.index <= endpoint.jump.length)
     const jump = index > endpoint.jump.length ? [] : previousHops.map((each) => each.hop)
     const hopSecrets = [index, ...previousHops.map((each) => each.index)].map(

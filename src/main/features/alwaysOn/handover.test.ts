@@ -176,7 +176,8 @@ it('removes nothing that the host does not list afterward', async () => {
 })
 
 describe('an interruption', () => {
-  // A crash and a lost connection use the same recovery code, so most requests are tested with only one of them.
+  // A crash and a lost connection use the same recovery code. Most requests are therefore tested with only one
+  // of the two failures.
   it.each([
     ['a lost connection', 'connections.test before 1', NOT_MOVED],
     ['a lost connection', 'alerts.saveRule after 1', NOT_MOVED],

@@ -42,7 +42,10 @@ const handoverState = z.object({
       wasOn: z.boolean(),
       /** The id of an identical rule on the always-on host, which is reused instead of creating a copy. */
       twinId: z.string().optional(),
-      /** True if the always-on host already had a rule with this id. Finding the id there then does not prove a transfer. */
+      /**
+       * True if the always-on host had a rule with this ID before the move. Finding the ID on the host then does
+       * not prove that the rule was transferred.
+       */
       replaces: z.boolean(),
     }),
   ),
@@ -97,7 +100,10 @@ export class Handovers {
     this.#deps = deps
   }
 
-  /** Starts a handover. Until the journal is written, aborting the requests of `remoteHost` cancels it. */
+  /**
+   * Starts transferring the rules. Aborting the requests of `remoteHost` cancels the transfer, but only before
+   * the journal is written.
+   */
   async start(
     operationId: string,
     remoteHost: RemoteHost,
@@ -152,7 +158,8 @@ export class Handovers {
       if (isForeign) return []
       const isChosen = link.chosen()?.name === state.host
       if (isChosen && error === null) return [connectionId]
-      // Abandon the handover if the user has detached the host and re-enabled or removed every rule.
+      // Abandon the handover if the user has taken the rules back. That means the always-on host is detached, and
+      // every rule was re-enabled or removed locally.
       if (!isChosen && state.rules.every(({ id, wasOn }) => !wasOn || rules.find(id)?.on !== false)) {
         if (state.followsLabels) rules.followLabels(connectionId, true)
         journal.setRecovery(operationId, null)
@@ -288,19 +295,26 @@ export class Handovers {
   }
 }
 
-/** A key that is equal for rules with the same trigger and actions, ignoring their names and remembered state. */
+/**
+ * Returns a key for detecting duplicate rules. Rules with the same trigger and actions get the same key.
+ * Names and saved state are ignored.
+ */
 const getBehaviorKey = ({ when, actions }: AutomationRule): string =>
   stableStringify([
     when,
     actions.map((action) =>
-      // Ignore `image` if `newest` is set, because it then only records the service's tag when the rule was saved.
+      // Ignore `image` if `newest` is set. In that mode, `image` only records the tag that the service had when
+      // the rule was saved.
       action.kind === 'service.image'
         ? { ...action, lastImage: '', except: [], ...(action.newest !== undefined && { image: '' }) }
         : action,
     ),
   ])
 
-/** Copies the list of rolled-back images to the identical rule on the always-on host, so they are not retried. */
+/**
+ * Copies the list of rolled-back images from a local rule to its duplicate on the always-on host. This keeps
+ * the host from deploying those images again.
+ */
 const withRejectedImages = (duplicate: AutomationRule['actions'], local: AutomationRule['actions']) =>
   duplicate.map((action, index) => {
     const source = local[index]

@@ -11,7 +11,10 @@ import { owners } from '../../core/store/secrets.ts'
 
 const INTERVAL_MS = 60_000
 const TIMEOUT_MS = 10_000
-/** Each URL has its own id, so that another process on the same data folder never calls an outdated URL. */
+/**
+ * Each saved URL gets a new ID. Another process that shares the data folder uses the ID to detect that its
+ * copy of the URL is outdated.
+ */
 const stored = heartbeat.extend({ id: z.string() })
 
 export class Heartbeats {
@@ -125,7 +128,10 @@ export class Heartbeats {
 
 const networkError = z.object({ cause: z.object({ code: z.string().regex(/^[A-Z_\d]+$/) }) })
 
-/** @returns the failure reason, or null on success. Omits response and error text, which may contain the secret URL. */
+/**
+ * Returns the failure reason, or null on success. The reason omits the response body and the original error
+ * message, because they may contain the secret URL.
+ */
 async function ping(address: string, fetchUrl: typeof fetch, signal: AbortSignal): Promise<string | null> {
   const { url, host, headers } = splitCredentials(address)
   const timeout = new AbortController()

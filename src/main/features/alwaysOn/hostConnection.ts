@@ -1,4 +1,5 @@
-// The configured always-on host and its SSH connection, which opens on first use and reopens after a failure.
+// Manages the SSH connection to the configured always-on host. The connection opens on first use and reopens
+// after a failure.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { AlwaysOnHost } from '../../../shared/model/alwaysOn.ts'

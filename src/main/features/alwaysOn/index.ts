@@ -144,7 +144,8 @@ export function createAlwaysOnFeature(
       stopPolling()
       unsubscribe()
       try {
-        // For a systemd service, even a clean stop counts as downtime, because a server shutdown looks the same.
+        // If Swarmdeck runs as a systemd service, even a clean stop counts as downtime. Swarmdeck cannot distinguish
+        // such a stop from a server shutdown.
         if (lease.held && !isService) downtime.recordIntendedStop()
       } catch (error) {
         logFailure(error)

@@ -1,4 +1,5 @@
-// Finds the always-on host's equivalent of each backup destination. It compares locations, because names can differ or clash.
+// Matches each local backup destination to a destination on the always-on host. Destinations are compared by
+// location, because their names can differ or clash.
 import { stableStringify } from '../../../shared/util/json.ts'
 import type { BackupDestination, BackupLocation } from '../../../shared/model/backupDestination.ts'
 
@@ -31,7 +32,10 @@ function locationOf(place: BackupLocation): string | null {
   return stableStringify([route, user, place.path.replace(/\/+$/, '')])
 }
 
-/** @param local each destination, and its location with this computer's SSH aliases resolved */
+/**
+ * @param local the backup destinations saved on this computer. SSH aliases in their locations are already
+ * resolved.
+ */
 export function matchDestinations(
   local: ReadonlyArray<{ readonly destination: BackupDestination; readonly resolved: BackupLocation }>,
   remote: readonly BackupDestination[],

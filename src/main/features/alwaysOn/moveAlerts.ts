@@ -1,5 +1,6 @@
-// Copies webhooks to the always-on host, along with the alert rules that the webhooks and moved automation
-// rules need. The local copies remain, because this computer still monitors its clusters and the host.
+// Copies notification webhooks to the always-on host. Also copies the alert rules that are needed by those
+// webhooks or by the moved automation rules. The local copies remain, because this computer still monitors
+// its clusters and the always-on host.
 import { createHash } from 'node:crypto'
 import type { Client } from '../../../shared/contract/index.ts'
 import { stableStringify } from '../../../shared/util/json.ts'

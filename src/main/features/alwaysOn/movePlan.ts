@@ -79,7 +79,8 @@ export async function planMove(
     when.kind === 'self' && when.what === 'host' ? alertId : [],
   )
   const getStayReason = (rule: AutomationState): string | null => {
-    // Access tokens are not copied, so the always-on host would run the rule even though its owner's token is invalid.
+    // The access token that owns this rule is no longer valid. Tokens are not copied, so the always-on host
+    // would not know that and would run the rule.
     if (rule.problem?.code === 'tokenRevoked' || rule.problem?.code === 'tokenExpired')
       return 'The rule owner’s token is no longer valid. Edit the rule to become its owner, then retry the move.'
     if (rule.when.kind === 'alert' && hostAlerts.includes(rule.when.rule))

@@ -1,5 +1,5 @@
-// Copies stack revisions, Git credentials and registry credentials to the always-on host, for use by stacks, apps
-// and image update rules.
+// Copies stack revisions, Git credentials and registry credentials to the always-on host. The host needs
+// them to deploy stacks and apps, and to run rules that update images.
 import { appsOf } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { TransferredRevision } from '../../../shared/model/alwaysOn.ts'
@@ -27,7 +27,10 @@ export interface PlannedStacks {
   readonly newest: ReadonlyMap<string, StoredRevision>
   /** The Git repository that each stack tracks. After a rollback, the newest revision may name a different repository. */
   readonly repositories: ReadonlyMap<string, string>
-  /** Stacks that are outdated on the always-on host. Each value is the start time of the newest revision there. */
+  /**
+   * The stacks that are outdated on the always-on host. Maps each stack name to the start time of the newest
+   * revision that the host has.
+   */
   readonly ahead: ReadonlyMap<string, string>
   /** Git servers whose credentials are stored locally but not on the always-on host. */
   readonly gitLogins: readonly string[]
@@ -85,7 +88,10 @@ export async function planStacks(
   }
 }
 
-/** Oldest first. Skips running deploys, because only this process will learn their outcome. */
+/**
+ * Returns the finished revisions, oldest first. Running deploys are skipped, because the always-on host
+ * would never learn their outcome.
+ */
 const finishedSince = (history: readonly StoredRevision[], since: string): StoredRevision[] =>
   history.filter(({ revision }) => revision.at > since && revision.outcome !== 'running').toReversed()
 

@@ -1,4 +1,5 @@
-// An outage of Swarmdeck is reported by the heartbeat, the attached desktop, or the next start.
+// Tests the three ways in which a Swarmdeck outage is reported: by the heartbeat, by an attached desktop
+// app, and by Swarmdeck itself at its next start.
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { z } from 'zod'

@@ -1,5 +1,5 @@
-// Detects Swarmdeck outages: whether the always-on host is down now, and whether this instance was down
-// before it started.
+// Detects two kinds of Swarmdeck outage. One watcher checks whether the always-on host is down now. The
+// other checks at startup whether this instance had downtime.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import type { AppErrorData } from '../../../shared/errors.ts'
@@ -29,7 +29,10 @@ export class HostWatch {
     this.#link = link
   }
 
-  /** Null if no host is configured, or if it has not been checked since startup or since this computer woke. */
+  /**
+   * Returns the result of the last check of the always-on host. Returns null if no host is configured. After
+   * startup or wake from sleep, also returns null until the first check.
+   */
   status(): HostStatus | null {
     return this.#status?.name === this.#link.chosen()?.name ? this.#status : null
   }
@@ -41,7 +44,10 @@ export class HostWatch {
     this.#checkedAt = -Infinity
   }
 
-  /** Discards the stale result after the computer wakes. A rejected login is remembered to avoid an early retry. */
+  /**
+   * Discards the last check result after the computer wakes from sleep. An authentication failure is kept, so
+   * that the login is not retried too soon.
+   */
   wake(): void {
     if (!this.#isLoginRefused()) this.reset()
   }

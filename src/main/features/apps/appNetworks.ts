@@ -1,4 +1,5 @@
-// An app's networks: the ones the user chose, plus the network that Traefik uses to reach it.
+// Manages an app's networks. An app joins the networks that the user chose, and the network that Traefik
+// uses to reach the app.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Network } from '../../../shared/model/network.ts'
@@ -61,7 +62,7 @@ export async function findNetworks(
 
 /**
  * Attaches the service to exactly these networks, plus Traefik's network.
- * @param proxyNetwork the network's name, or null if Traefik does not route to the service
+ * @param proxyNetwork the name of Traefik's network, or null if Traefik does not route to the service
  */
 export function withNetworks(
   spec: RawSpec,

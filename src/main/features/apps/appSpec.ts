@@ -340,7 +340,10 @@ const endpointSpec = z
 export const labelsOf = (spec: RawSpec): Record<string, string> =>
   z.record(z.string(), z.string()).catch({}).parse(spec['Labels'])
 
-/** A host-mode port rules out start-first: the new task cannot bind it until the old task has stopped. */
+/**
+ * Whether updates start the new task first. This is not possible with a port in host mode, because the
+ * new task cannot bind the port until the old task has stopped.
+ */
 export const startsFirst = (spec: RawSpec): boolean =>
   updateOrder.parse(spec['UpdateConfig']).Order === 'start-first' &&
   !(endpointSpec.parse(spec['EndpointSpec']).Ports ?? []).some((port) => port['PublishMode'] === 'host')

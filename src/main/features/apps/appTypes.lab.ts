@@ -18,7 +18,10 @@ function findProgramFolder(program: string): string {
   return path === '' ? '' : dirname(realpathSync(path))
 }
 
-/** `tar` arguments for copying local toolchains that Debian lacks. App types with no toolchain are skipped. */
+/**
+ * `tar` arguments that copy a toolchain from this computer if Debian has no package for it. An app type is
+ * skipped if its toolchain is not available.
+ */
 const toolchains: Readonly<Record<string, () => string>> = {
   rustc: () =>
     `-C ${execFileSync('rustc', ['--print', 'sysroot'], { encoding: 'utf8' }).trim()} bin/cargo bin/rustc lib`,
@@ -78,7 +81,10 @@ interface Sample {
   readonly notFoundText?: string
   /** A key of `toolchains`. */
   readonly toolchain?: string
-  /** A second commit: its files, its expected page text, and the output of a build step that should be cached. */
+  /**
+   * Describes a second commit to deploy. It has the changed files and the expected page text. It also names
+   * the output of a build step that should come from the cache.
+   */
   readonly next?: {
     readonly files: Sample['files']
     readonly expectedText: string
@@ -470,7 +476,10 @@ function importImage(tarArgs: string, name: string): void {
   labInput(tar, 'exec', 'node1', 'docker', 'import', '-', name)
 }
 
-/** Imports Debian, and this computer's Node.js and certificates, as images on node1. */
+/**
+ * Creates the base images on node1. They contain Debian, plus Node.js and the certificates from this
+ * computer.
+ */
 function importBaseImages(): void {
   const npm = dirname(findProgramFolder('npm'))
   importImage(`-hC /etc/ssl certs -C ${dirname(process.execPath)} node -C ${dirname(npm)} npm`, 'tools')

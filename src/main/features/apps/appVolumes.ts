@@ -17,7 +17,8 @@ export interface ResolvedVolumes {
 }
 
 /**
- * Reuses a volume unchanged if it exists or another service mounts it. Throws if a required password is not saved.
+ * Resolves the app's volumes. A volume is reused unchanged if it already exists or another service mounts
+ * it. Throws if a volume needs a password that is not saved.
  * @param fallbackHostname the node for new volumes
  */
 export async function findVolumes(
@@ -57,7 +58,8 @@ export async function findVolumes(
   const currentHost = state.nodes.get(running?.nodeId ?? '')?.hostname ?? fallbackHostname
   const hostsWithData = nodesByLocalVolume.flat().map(({ hostname }) => hostname)
   const targetHost = hostsWithData.includes(currentHost) ? currentHost : (hostsWithData[0] ?? currentHost)
-  // A move leaves an old copy on the previous node, so the volumes alone do not show which node has the current data.
+  // Moving a volume leaves an old copy on the previous node. A node that has the volume therefore does not
+  // always have the current data.
   const keepsVolume = volumes.some(({ name }) => service?.data.localVolumes.includes(name))
   const pinnedNode = service && keepsVolume ? findPinnedNode(service, state.nodes.values()) : null
   return {

@@ -142,7 +142,8 @@ describe.skipIf(!hasLab)('an app, on the lab', () => {
   })
 
   it('splits traffic with a canary using only labels, then promotes the canary', async () => {
-    // The proxy needs no running task: Swarmdeck reads the routing setup from its arguments.
+    // Traefik does not need to run for this test, because Swarmdeck reads the routing setup from the service's
+    // arguments.
     const args = ['--providers.swarm.exposedByDefault=false', '--entryPoints.web.address=:80']
     const image = 'registry.lab:5000/traefik:3'
     dockerOn(

@@ -1,5 +1,5 @@
-// Canary deployments: a new version starts alongside the live one, receives a share of the requests through
-// Traefik labels, and is then promoted or removed.
+// Runs canary deployments. A new version starts alongside the live version, and Traefik labels send it a
+// share of the requests. The canary is later promoted or removed.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import {
   readCanaryRecord,
@@ -199,7 +199,10 @@ export async function startCanary(
 type TrafficSplit = Pick<ActionOf<'app.share'>, 'percent' | 'grows' | 'why'>
 const fixedSplit = (percent: number): TrafficSplit => ({ percent, grows: false, why: '' })
 
-/** Updates the version that gains traffic first, so that the weights are never both zero. */
+/**
+ * Sets the Traefik weights of the live version and the canary. The version that gains traffic is updated
+ * first, so that the weights are never both zero.
+ */
 async function applySplit(
   engine: Engine,
   app: string,
@@ -250,7 +253,10 @@ async function applySplit(
   return changed
 }
 
-/** Throws `engine.notFound` if there is no canary, or `engine.conflict` if the Traefik labels differ. */
+/**
+ * Throws `engine.notFound` if there is no canary. Throws `engine.conflict` if the canary and the live
+ * version have different Traefik labels.
+ */
 export async function splitTraffic(
   engine: Engine,
   action: ActionOf<'app.share'>,

@@ -1,5 +1,6 @@
-// Builds the canary's service spec. Traefik merges the tasks of both versions into one service only if their
-// Traefik labels match, apart from weight and port. Any other difference makes it drop the whole route.
+// Builds the canary's service spec. Traefik balances requests across the canary and the live version only if
+// their Traefik labels match. Only the weight and the port may differ. Any other difference makes Traefik
+// drop the whole route.
 import { toCanaryLabel, readAppRecord, weightKey, type CanaryRecord } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
@@ -10,7 +11,7 @@ import { portKey } from '../../core/proxy/proxy.ts'
 
 export const canaryName = (app: string): string => `${app}-next`
 
-/** A label on the canary service. It lists the mount paths that the app has and the canary omits, one per line. */
+/** This label on the canary service lists the app's mount paths that the canary does not mount, one per line. */
 const UNMOUNTED_LABEL = 'swarmdeck.app.unmounted'
 
 const missingMounts = (live: RawSpec, next: RawSpec): RawMount[] =>

@@ -10,7 +10,10 @@ import type { WatchedApp } from './watchCommits.ts'
 const MIN_RETRY_DELAY_MS = 30 * 60_000
 const MAX_RETRY_DELAY_MS = 24 * 60 * 60_000
 
-/** A label for an unused middleware. Changing it reloads Traefik's configuration without affecting requests. */
+/**
+ * Returns the key of a label that defines an unused middleware. Changing this label makes Traefik reload its
+ * configuration, but does not affect requests.
+ */
 const retryLabelKey = (app: string): string =>
   `${middlewareLabelPrefix(app)}-certificate.headers.customresponseheaders.asked`
 

@@ -3,7 +3,7 @@ import type { NodeMetrics } from '../../../shared/model/metrics.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 
 export interface BuilderCriteria {
-  /** ID or hostname of the node that the user chose. Empty selects one automatically. */
+  /** The ID or hostname of the build node that the user chose. If empty, Swarmdeck chooses a node. */
   readonly buildOn: string
   /** ID of the node that ran the last build and has its cache. */
   readonly builtOn: string

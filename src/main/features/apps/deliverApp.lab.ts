@@ -1,4 +1,5 @@
-// Delivery of an app's image to the lab nodes, its volumes and secrets, and the errors when delivery fails.
+// Tests how an app's image is delivered to the lab nodes, including the errors when delivery fails. Also
+// tests the app's volumes and secrets.
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { z } from 'zod'
 import { findLab } from '../../../../e2e/fixtures/lab.ts'

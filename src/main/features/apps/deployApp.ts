@@ -244,7 +244,10 @@ export const stoppable = (step: Step): Step => ({
   },
 })
 
-/** Commits the Dockerfile and returns the action for that commit. Later builds use the repository's copy. */
+/**
+ * Commits the Dockerfile to the repository and returns a deploy action for the new commit. Later builds use
+ * the committed Dockerfile.
+ */
 async function withSavedDockerfile(
   engine: Engine,
   action: DeployApp,
@@ -292,7 +295,8 @@ function claimCommit(
         details: { claimed: true },
       })
     const claimed = { ...spec, Labels: { ...labels, ...claimLabel(wanted) } }
-    // An automatic deploy clears `skipped`, so that the skipped commit can deploy if the branch is later reset to it.
+    // An automatic deploy clears `skipped`. If the branch is later reset to the skipped commit, that commit can
+    // then be deployed.
     return withSkipped(claimed, manual?.skipped)
   }
   return changeService(engine, service, { apply }, signal)

@@ -1,4 +1,5 @@
-// Detects the type of app in a folder and generates its Dockerfile, using only the paths and a few small files.
+// Detects the type of app in a folder and generates a Dockerfile for it. Detection uses only the file paths
+// and the contents of a few small files.
 import { AppError } from '../../../shared/errors.ts'
 import type { AppPlan, AppType, AppOverrides } from '../../../shared/model/app.ts'
 import { detectAppData } from './detectors/appData.ts'
@@ -53,7 +54,10 @@ const dockerfile: Detect = async ({ read }, overrides) => {
   }
 }
 
-/** In priority order. Node.js comes late because projects in other languages often have a package.json too. */
+/**
+ * The detectors are tried in this order. Node.js comes late, because projects in other languages often have
+ * a package.json too.
+ */
 const detectors: ReadonlyArray<readonly [AppType, Detect]> = [
   ['dockerfile', dockerfile],
   ['php', php],
@@ -77,7 +81,8 @@ export async function detectApp(folder: AppFolder, overrides: AppOverrides = {})
   for (const [type, detect] of detectors) {
     if (type === 'static' && errors.length > 0) break
     if (overrides.type !== undefined && type !== overrides.type) continue
-    // Use the Procfile only for these languages. For other languages, its commands exist only on Heroku.
+    // Use the Procfile only for these languages. In other languages, a Procfile refers to commands that exist
+    // only on Heroku.
     const usesProcfile = type === 'nodejs' || type === 'python' || type === 'ruby'
     const found = await detect(folder, {
       ...overrides,

@@ -1,6 +1,7 @@
-// Distributes a built image to the nodes. Without a registry, the builder pushes over SSH to a registry embedded
-// in Swarmdeck, and the other nodes pull from it. Only missing layers are transferred. Every node references the
-// image by the same digest, so Docker does not try to pull it again after the tunnel closes.
+// Distributes a built image to the nodes. If the app has no registry, the build node pushes the image
+// through an SSH tunnel to a registry embedded in Swarmdeck. The other nodes pull from that registry. Only
+// missing layers are transferred. Every node references the image by the same digest, so Docker does not try
+// to pull it again after the tunnel closes.
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
@@ -52,8 +53,9 @@ export interface DistributionResult {
 }
 
 /**
- * Skips nodes that cannot receive the image, so no task is scheduled there. Throws `ssh.*` or a push error.
- * @param manager returns a manager's engine, waiting for a reconnect if necessary
+ * Copies the image to the nodes over SSH. A node that cannot receive the image is skipped, and no task is
+ * scheduled on that node. Throws `ssh.*` or a push error.
+ * @param manager returns the Docker client for a manager. It waits for a reconnect if necessary.
  */
 export async function* distributeOverSsh(
   { image, builder, nodes, label }: DistributeOptions,
@@ -255,7 +257,8 @@ async function listen(
       return await host.listen?.(TUNNEL_PORT, serve, signal)
     } catch (error) {
       if (!(error instanceof AppError) || error.code !== 'ssh.forwardRefused') throw error
-      // The port may have just been freed. Only a second refusal proves that forwarding is disabled.
+      // SSH refuses the tunnel if the port is busy or if forwarding is disabled. A busy port may have been freed
+      // just now, so only a second refusal proves that forwarding is disabled.
       refusals = (await isPortInUse(host, signal)) ? 0 : refusals + 1
       if (refusals === 2) throw error
       return undefined

@@ -1,5 +1,5 @@
-// Generates health checks so that Docker knows when a new task is ready. Few images define one and slim images
-// have no HTTP client, so the default check reads /proc/net/tcp with a plain shell.
+// Generates health checks so that Docker knows when a new task is ready. Few images define their own check.
+// Slim images have no HTTP client, so the default check reads /proc/net/tcp with a plain shell.
 import { ignoresStartInterval, type SwarmNode } from '../../../shared/model/node.ts'
 
 /** Docker Engine API format. */
@@ -34,7 +34,7 @@ const portCheckScript = (port: number): string =>
 
 /**
  * Uses the first HTTP client found in the image.
- * @param host the Host header, since some apps respond only to their own domain; empty to omit it
+ * @param host the Host header, or an empty string to omit it. Some apps respond only to their own domain.
  */
 function httpCheckScript(port: number, path: string, host: string): string {
   const url = `'http://127.0.0.1:${port}${path.replaceAll("'", '%27')}'`
@@ -61,9 +61,10 @@ function httpCheckScript(port: number, path: string, host: string): string {
 export const isPath = (check: string): boolean => /^\/\S*$/.test(check)
 
 /**
- * @param check a path such as `/healthz`, a command, `port` (the default) to test for a listener, or empty for none
- * @param current the service's existing check; a custom one is kept if `check` is undefined
- * @param host the Host header for a path check; empty means 127.0.0.1
+ * @param check an HTTP path such as `/healthz`, a command, or `port`. The default is `port`, which tests
+ * whether the app is listening. An empty string means no check.
+ * @param current the service's existing check. If `check` is undefined, an existing custom check is kept.
+ * @param host the Host header for an HTTP check. An empty string means 127.0.0.1.
  */
 export function healthCheckOf(
   check: string | undefined,

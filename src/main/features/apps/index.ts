@@ -1,4 +1,5 @@
-// Apps built from Git, with their previews and automatic deploys, and the checks of all websites.
+// Sets up the feature that builds apps from Git, including preview environments and automatic deploys. Also
+// sets up website monitoring.
 import { buildDemoVersion, demoApps, rejectRepositoryChange } from '../../../demo/apps.ts'
 import { isAutomatic, readPreviewSettings } from '../../../shared/apps/appPreviews.ts'
 import { appsOf, isApp, readCanaryRecord, readAppRecord } from '../../../shared/apps/appRecord.ts'

@@ -73,7 +73,10 @@ export function folderOf(context: BuildContext): AppFolder {
     : { ...subfolderOf(whole, appPath), workspace: { ...whole, place: appPath } }
 }
 
-/** In a monorepo, includes the other packages only if the Dockerfile refers to the app by its path in the monorepo. */
+/**
+ * Prepares the Docker build context. In a monorepo, the context normally omits the other packages. They are
+ * included only if the Dockerfile refers to the app by its path in the monorepo.
+ */
 export async function prepareBuildContext(context: BuildContext, dockerfile: string): Promise<BuildContext> {
   const { appPath } = context
   const file = { path: 'Dockerfile', text: dockerfile, encoding: 'utf8' } as const

@@ -6,7 +6,10 @@ import { openLog, type LogRequest } from '../../core/logs/openLog.ts'
 
 const IDLE_TIMEOUT_MS = 10_000
 
-/** Returns the last `tail` lines of each task, or none if the log is unreadable, for example on a down node. */
+/**
+ * Returns the last `tail` log lines of each task. Returns no lines if the log cannot be read, for example
+ * because the node is down.
+ */
 export async function readLogTail(
   engine: Engine,
   target: Pick<LogRequest, 'kind' | 'id'>,

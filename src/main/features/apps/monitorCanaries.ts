@@ -78,8 +78,8 @@ export function monitorCanaries(
       await run(connectionId, action)
     } catch (error) {
       if (!(error instanceof AppError && error.code === 'data.atRisk')) throw error
-      // Promotion needs a user's confirmation. Set the canary's traffic to 0%, which stops the retries and shows
-      // the reason on the app's page.
+      // The promotion needs a user's confirmation, so it cannot run automatically. Set the canary's traffic to 0%.
+      // This stops further promotion attempts and shows the reason on the app's page.
       const why =
         'Replacing the old version needs your confirmation, because the app’s data could be left behind.'
       await run(connectionId, { kind: 'app.share', app: app.name, percent: 0, grows: false, why })
@@ -96,7 +96,8 @@ export function getDueAction(
 ): Action | null {
   const { name, next } = app
   if (readOnly) return null
-  // The canary is gone. If the app still has a Traefik weight of 0, an empty settings change removes that weight.
+  // The canary no longer exists, but the app may still have a Traefik weight of 0. Applying the settings
+  // without any changes removes that weight.
   if (next === null)
     return service.labels[weightKey(name)] === '0' ? { kind: 'app.settings', app: name } : null
   const why = next.percent === 0 ? null : getRollbackReason(next, canary, errors)

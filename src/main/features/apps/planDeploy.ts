@@ -31,7 +31,7 @@ export interface DeployPlan {
   /** All of the app's variables. `buildArgs` is the subset that the Dockerfile declares with ARG. */
   readonly env: Readonly<Record<string, string>>
   readonly buildArgs: Readonly<Record<string, string>>
-  /** Data that a new app stores on disk. Null if there is none or the app already exists. */
+  /** Describes the data that a new app stores on disk. Null if the app stores no data or is already deployed. */
   readonly data: AppData | null
   /** Null for a new app. */
   readonly currentRecord: AppRecord | null

@@ -205,7 +205,10 @@ export async function previewDeploy(
   }
 }
 
-/** Variables are passed by name and read from the shell, which keeps their values off the command line. */
+/**
+ * Returns the equivalent CLI commands. They contain only the names of variables and read the values from the
+ * shell environment. This keeps the values off the command line.
+ */
 function toEquivalentCommands({
   action,
   image,

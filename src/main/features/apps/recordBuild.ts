@@ -8,11 +8,14 @@ import type { AppStore } from '../../core/store/appStore.ts'
 interface BuildInfo extends Pick<AppBuild, 'app' | 'commit' | 'subject' | 'by' | 'node'> {
   /** Called when the deploy finishes. */
   readonly listensOn: () => AppBuild['listensOn']
-  /** True if shutdown canceled the deploy. An automatic deploy then starts again after the restart. */
+  /**
+   * Returns true if the deploy was canceled because Swarmdeck is shutting down. An automatic deploy is then
+   * retried after the restart.
+   */
   readonly wasInterrupted: () => boolean
 }
 
-/** Passes the status updates through and calls `add` to save the build when they finish. */
+/** Yields the deploy's status updates unchanged. After the last update, calls `add` to save the build. */
 export async function* recordBuild(
   { listensOn, wasInterrupted, ...info }: BuildInfo,
   updates: AsyncIterable<StepStatus>,
@@ -60,7 +63,7 @@ export const INTERRUPTED_DETAIL = 'Swarmdeck was closed in the middle'
 const MAX_INTERRUPTIONS = 3
 
 /**
- * Whether the last deploy of this commit was interrupted by Swarmdeck exiting and should be retried.
+ * Returns true if this commit should be deployed again because Swarmdeck exited during its last deploy.
  * @param builds newest first
  */
 export function shouldResumeDeploy(builds: readonly AppBuild[], commit: string): boolean {
@@ -71,7 +74,10 @@ export function shouldResumeDeploy(builds: readonly AppBuild[], commit: string):
   )
 }
 
-/** Records deploys that were interrupted in the previous run. Their output is lost, but their steps are known. */
+/**
+ * Adds build history entries for deploys that were interrupted when Swarmdeck last exited. The entries list
+ * the steps, but the output is lost.
+ */
 export function recordInterruptedBuilds(
   unfinished: readonly UnfinishedOperation[],
   store: Pick<AppStore, 'builds' | 'addBuild'>,

@@ -1,4 +1,5 @@
-// Gets the image of a restored app onto the nodes: from its registry, from a backup, or by building its commit again.
+// Makes the image of a restored app available on the nodes. The image comes from the app's registry or from
+// the backup, or it is rebuilt from the app's commit.
 import { deployApp } from '../../../shared/actions/apps.ts'
 import type { AppRecord } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'

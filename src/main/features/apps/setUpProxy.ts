@@ -202,7 +202,10 @@ export async function previewProxy(
   }
 }
 
-/** If the settings are the same, the action only updates Traefik's options to this release's defaults. */
+/**
+ * True if the request matches Traefik's current settings. The action then only updates Traefik's options to
+ * the defaults of this Swarmdeck release.
+ */
 const hasSameSettings = (labels: Readonly<Record<string, string>>, request: SetUpProxy): boolean =>
   JSON.stringify(readProxySettings(labels)) === JSON.stringify(proxySettings.parse(request))
 
@@ -245,7 +248,10 @@ function updateCommands(request: SetUpProxy, spec: RawSpec): string[] {
   ]
 }
 
-/** Throws `input.invalid` for an unusable node, or `engine.conflict` naming the conflicting service or container. */
+/**
+ * Throws `input.invalid` if the node is unusable. Throws `engine.conflict` if a service or container
+ * conflicts with Traefik, and names it in the message.
+ */
 export async function setUpProxy(
   engine: Engine,
   request: SetUpProxy,

@@ -1,4 +1,5 @@
-// After a user deploys an older commit, auto-deploy skips the latest commit so that it does not undo that choice.
+// After a user deploys an older commit, auto-deploy skips the latest commit. Otherwise it would immediately
+// replace the version that the user chose.
 import { readAppRecord } from '../../../shared/apps/appRecord.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import { consequence } from '../../core/actions/consequence.ts'

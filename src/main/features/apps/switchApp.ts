@@ -30,7 +30,8 @@ export async function switchApp(
   const { spec, id, version } = await findBuiltVersion(engine, app, image, signal)
   const state = await tools.clusterState(signal)
   if (hasCanary(state, app)) throw canaryConflictError(app)
-  // The constraints include the version's node label, and the node with the app's data.
+  // The placement constraints require a node that has this version's image. They can also pin the app to the
+  // node that holds its data.
   const constraints = withVersion(spec, app, version).TaskTemplate.Placement?.Constraints ?? []
   const allowedNodes = [...state.nodes.values()].filter(
     (node) => node.state === 'ready' && meetsConstraints(node, constraints),

@@ -1,5 +1,6 @@
-// For apps without a registry, copies the image to nodes that lost it or joined later. The source is another node
-// or the embedded registry. Runs only in the process that holds the lease.
+// Copies an app's image to nodes that lost the image or joined the swarm later. This applies only to apps
+// without a registry. The image comes from another node or from the registry embedded in Swarmdeck. Only the
+// process that holds the lease for background work does this.
 import { z } from 'zod'
 import { appsOf } from '../../../shared/apps/appRecord.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'

@@ -1,4 +1,5 @@
-// An app behind a real Traefik: the binary at TRAEFIK_PATH runs in the service that Swarmdeck creates.
+// Tests an app behind a real Traefik. The Traefik service that Swarmdeck creates runs the binary from
+// TRAEFIK_PATH.
 import { readFileSync } from 'node:fs'
 import http, { type IncomingMessage } from 'node:http'
 import https from 'node:https'
@@ -251,7 +252,7 @@ function startTraffic() {
   }
 }
 
-/** Starts two certificate authorities on node2, which resolves the shop's domain through /etc/hosts. */
+/** Starts two certificate authorities on node2. They resolve the test app's domain through /etc/hosts. */
 function startAuthorities(program: string): Authorities {
   const address = addressOfNode(2)
   const onNode2 = (...args: string[]): string => labScript('exec', 'node2', ...args)

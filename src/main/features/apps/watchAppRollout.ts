@@ -1,4 +1,5 @@
-// Waits for a new version to start, and diagnoses a failure using its listening ports and last log lines.
+// Waits for a new app version to start. If it fails, diagnoses the cause from the app's listening ports and
+// last log lines.
 import type { AppRecord } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
@@ -14,7 +15,10 @@ export interface NewVersion {
   readonly service: { readonly id: string; readonly name: string }
   readonly image: string
   readonly check: Pick<AppRecord, 'port' | 'healthCheck'>
-  /** True if the service was just created. If false, a failed update is watched until Docker has rolled it back. */
+  /**
+   * True if the service was just created. False for an update of an existing service. If an update fails, the
+   * watcher waits until Docker has rolled it back.
+   */
   readonly isNew: boolean
 }
 
@@ -73,7 +77,10 @@ export async function* watchAppRollout(
   }
 }
 
-/** If the app has no health check configured, the failing check must be the image's. */
+/**
+ * Describes the health check that failed. If none is configured for the app, the check must come from the
+ * image.
+ */
 function describeFailedCheck({ healthCheck, port }: NewVersion['check']): string {
   if (healthCheck === undefined) return 'the check built into its image'
   return isPath(healthCheck)

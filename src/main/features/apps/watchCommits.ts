@@ -1,5 +1,6 @@
-// Polls for new commits of apps and Git-backed stacks, and deploys apps that have auto-deploy on. A webhook
-// triggers an immediate check. Runs only in the process that holds the lease.
+// Polls the repositories of apps and Git-backed stacks for new commits. Deploys an app if auto-deploy is
+// enabled for it. A webhook triggers an immediate check. Only the process that holds the lease for
+// background work does this.
 import { readDeployClaim, newCommitOf } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { App, AppBuild, AppCommits, RepositoryCommit } from '../../../shared/model/app.ts'
@@ -148,7 +149,10 @@ export class CommitWatch {
     await Promise.all([...checks, ...branchChecks])
   }
 
-  /** Skips a check that is already in progress, so a slow repository occupies only one slot. */
+  /**
+   * Runs a check unless the same check is already running. This keeps a slow repository from using more than
+   * one concurrency slot.
+   */
   async #runCheck(id: string, check: () => Promise<void>): Promise<void> {
     if (this.#inProgress.has(id)) return
     this.#inProgress.add(id)
@@ -235,7 +239,8 @@ export class CommitWatch {
       await this.#deps.deploy(connectionId, app, this.#abortController.signal)
     } catch (error) {
       this.#abortController.signal.throwIfAborted()
-      // Another Swarmdeck instance, or another connection to the same swarm, claimed the commit first.
+      // The commit is already being deployed by another Swarmdeck instance or through another connection to the
+      // same swarm.
       if (error instanceof AppError && error.details?.['claimed'] === true) return
       const why = `${commit.slice(0, 12)} could not be deployed: ${errorMessage(error)}`
       this.#rejected.set(key, { commit, at: now, why })
@@ -245,8 +250,9 @@ export class CommitWatch {
 }
 
 /**
- * Returns the commit to deploy automatically, or null. Ignores commits that the user skipped or that were
- * already attempted, unless the attempt was interrupted because Swarmdeck exited.
+ * Returns the commit to deploy automatically, or null if there is none. Commits that the user skipped are
+ * ignored. A commit that was already attempted is returned again only if Swarmdeck exited during that
+ * attempt.
  */
 export function commitToDeploy(
   { app, service, readOnly, isChanging }: Omit<WatchedApp, 'connectionId'>,

@@ -1,5 +1,5 @@
-// Watches a new version during startup. Reads the node's /proc to see whether it listens on the expected port,
-// and tracks failing health checks.
+// Watches a new app version during startup. Reads /proc on the node to see whether the app listens on the
+// expected port. Also tracks failing health checks.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
@@ -11,7 +11,10 @@ import { parseListeners, type Listener } from './healthCheck.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
 const POLL_INTERVAL_MS = 3000
-/** An app that listens only on other ports for this long is assumed to use the wrong port. */
+/**
+ * If an app listens on other ports but not on the expected port for this long, the port is reported as
+ * wrong.
+ */
 const WRONG_PORT_AFTER_MS = 30_000
 /** How long to wait for the port to open. A task without a health check is "running" before it listens. */
 const STARTUP_GRACE_MS = 20_000
@@ -159,7 +162,10 @@ export const readListeners = async (
 
 export interface PortFinding {
   readonly text: string
-  /** The port that the app actually listens on. Null unless the app listens on exactly one other port. */
+  /**
+   * The port that the app listens on instead of the expected port. Null if there is no such port or there are
+   * several.
+   */
   readonly instead: number | null
 }
 

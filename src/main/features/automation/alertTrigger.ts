@@ -1,4 +1,4 @@
-// Starts rules that run when an alert is raised.
+// Starts the automation rules that are triggered by an alert.
 import { allNodes } from '../../../shared/actions/images.ts'
 import type { AlertCursor, AutomationRule } from '../../../shared/model/automation.ts'
 import { pluralize } from '../../core/actions/consequence.ts'

@@ -1,4 +1,5 @@
-// Checks the triggers of all rules, in one process at a time, and reports the state of the rules.
+// Checks the triggers of all automation rules and reports the state of each rule. Only one process checks
+// the triggers at a time.
 import { AppError } from '../../../shared/errors.ts'
 import type {
   AutomationRule,
@@ -97,7 +98,11 @@ export class Automation {
       }
   }
 
-  /** @throws AppError `engine.notFound`; `engine.conflict` if the rule is running; `input.invalid` if it autoscales */
+  /**
+   * @throws AppError `engine.notFound` if the rule does not exist
+   * @throws AppError `engine.conflict` if the rule is already running
+   * @throws AppError `input.invalid` if the rule is an autoscaling rule
+   */
   runNow(id: string): AutomationRun {
     const { rule, nextAt } = this.rules.get(id)
     // The replica count in an autoscaling rule's action is only a placeholder.
@@ -116,7 +121,8 @@ export class Automation {
   async waitFor(run: AutomationRun, waitMs: number, signal: AbortSignal): Promise<AutomationRun> {
     const result = this.#runner.result(run.ruleId)
     if (waitMs === 0 || result === undefined) return run
-    // The result is not read from the database, because a one-time rule is removed with its runs when it succeeds.
+    // Do not read the result from the database. When a one-time rule succeeds, the rule and its run history are
+    // deleted.
     const finished = new AbortController()
     const timeout = pause(waitMs, AbortSignal.any([finished.signal, signal]))
     const outcome = await Promise.race([result, timeout])
@@ -170,7 +176,10 @@ export class Automation {
     yield* pollChanges(read, 1_000, signal)
   }
 
-  /** Rules that need an alert: their last run failed, or their problem has lasted too long. */
+  /**
+   * Returns the rules that should raise an alert. A rule is included if its last run failed or if it has
+   * reported a problem for too long.
+   */
   failures(connectionId: string): RuleFailure[] {
     const tokens = this.#deps.tokens()
     return this.#deps.ruleStore.rules(connectionId).flatMap(({ rule }): RuleFailure[] => {
@@ -187,7 +196,10 @@ export class Automation {
     })
   }
 
-  /** The enabled rules of one cluster, or of all. `due` holds the last two scheduled times, latest first. */
+  /**
+   * Returns the enabled rules of one cluster, or of all clusters if no ID is given. `due` holds a rule's last
+   * two scheduled times, latest first.
+   */
   active(connectionId?: string): Array<{
     readonly name: string
     readonly actions: AutomationRule['actions']
@@ -235,7 +247,10 @@ export class Automation {
     return stall ?? blocker ?? this.#runner.skipping(rule)
   }
 
-  /** Records an exception as the rule's problem until a check succeeds. Other rules are unaffected. */
+  /**
+   * Stores an exception as the rule's `problem`. The next successful check clears it. Other rules are
+   * unaffected.
+   */
   #reportError(rule: AutomationRule, error: unknown): void {
     if (rule.problem?.code !== 'internal')
       this.#deps.log('error', 'A rule could not be checked', { ruleId: rule.id, error: String(error) })

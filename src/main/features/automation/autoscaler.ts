@@ -1,5 +1,6 @@
-// Computes the replicas that a load needs, like the Kubernetes autoscaler: it ignores small deviations, scales up
-// quickly, and scales down only after the load has stayed low for five minutes.
+// Computes how many replicas a service needs for its load. The algorithm is similar to the Kubernetes
+// autoscaler. It ignores small deviations and scales up quickly. It scales down only after the load has
+// stayed low for five minutes.
 import type { ByLoad } from '../../../shared/model/automation.ts'
 
 export interface LoadSample {
@@ -33,7 +34,8 @@ export class Autoscaler {
     const desired = Math.abs(ratio - 1) <= TOLERANCE ? replicas : Math.ceil(replicas * ratio)
     const scaleUpLimit = Math.max(2 * replicas, replicas + 4)
     const needed = Math.min(max, Math.max(min, Math.min(desired, scaleUpLimit)))
-    // On the first sample and after a gap, restart the scale-down window from the current replica count.
+    // The earlier load is unknown on the first sample and after a gap. Restart the waiting period for scaling
+    // down, and use the current replica count as the baseline.
     const last = this.#recommendations.at(-1)
     if (last === undefined || Math.abs(at - last.at) > this.#maxGapMs)
       this.#recommendations = [{ at, replicas }]
@@ -45,9 +47,11 @@ export class Autoscaler {
 }
 
 /**
- * Returns the replicas that a rule would have run for a recorded load, spread evenly over the tasks.
- * @param history oldest first. `percent` is the total of all tasks relative to one task's limit, or null in a gap.
- * @param replicas the initial count
+ * Simulates an autoscaling rule on recorded load and returns the replica counts. Assumes that the load is
+ * spread evenly over the tasks.
+ * @param history the samples, oldest first. `percent` is the combined usage of all tasks, as a percentage of
+ * one task's limit. It is null if nothing was measured.
+ * @param replicas the initial replica count
  */
 export function simulateScaling(
   rule: Pick<ByLoad, 'target' | 'min' | 'max'>,

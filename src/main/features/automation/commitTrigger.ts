@@ -74,7 +74,10 @@ function isRetryDue(
   return again === true && Date.now() - Date.parse(endedAt ?? '') >= RETRY_DELAY_MS
 }
 
-/** Describes how a failed deploy was resolved, or returns null if it was not. Call only if no commit is pending. */
+/**
+ * Describes how the stack recovered from a failed deploy. Returns null if it has not recovered. Call this
+ * only if no commit is waiting to be deployed.
+ */
 function describeRecovery(
   last: AutomationRun | null,
   { head, deployedAt, rolledBackAt }: StackBranchStatus,

@@ -22,7 +22,10 @@ const isCronjobEnabled = ({ labels }: Pick<Service, 'labels'>): boolean =>
 const describeDoubleRun = (schedulers: ReadonlyArray<Pick<Service, 'name'>>): string =>
   `swarm-cronjob still runs as ${formatList(schedulers.map(({ name }) => name))}, so a job with a rule runs twice. Remove swarm-cronjob, or set swarm.cronjob.enable=false on the job.`
 
-/** @param timeZone the user's time zone, used if neither the label nor a running swarm-cronjob sets one */
+/**
+ * @param timeZone the user's time zone. It is used only if neither the service label nor a running
+ * swarm-cronjob service specifies a time zone.
+ */
 export async function proposeCronjobRules(
   engine: Engine,
   { services }: Pick<ClusterState, 'services'>,
@@ -75,7 +78,8 @@ export function proposeRule(service: LabeledService, defaultTimeZone: string): C
       // swarm-cronjob does not make up for missed runs.
       when: { kind: 'schedule', ...schedule, catchUp: false },
       actions: [{ kind: 'service.restart', service: name }],
-      // Without skip-running, swarm-cronjob stops the running task. Rules never stop a task, so they wait instead.
+      // Without the skip-running label, swarm-cronjob stops a task that is still running. Swarmdeck's rules never
+      // stop a task, so the rule waits for it to finish.
       overlap: isTrueLabel(labels['swarm.cronjob.skip-running']) ? 'skip' : 'wait',
     }
     return { service: name, label, rule, problem: null }

@@ -1,5 +1,6 @@
-// Sample rules for the demo swarm. Their history and backups come from real runs. They are created when someone first reads
-// the demo's rules or backups, so that starting Swarmdeck costs nothing, and they are removed when Swarmdeck quits.
+// Sample rules for the demo swarm. Their history and backups are produced by actually running them. To keep
+// startup fast, the rules are created only when the demo's rules or backups are first requested. They are
+// removed when Swarmdeck quits.
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { contract, type Handlers } from '../../../shared/contract/index.ts'
 import { localClient } from '../../../shared/rpc/localClient.ts'
@@ -132,7 +133,10 @@ export function openDemoRules({ deps, clusters, self, work }: Core, handlers: Ha
   }
   return {
     handlers: withSamples,
-    /** Identifies work on the demo swarm, which needs no confirmation before quitting. */
+    /**
+     * Returns true if the operation runs on the demo swarm. Quitting during such an operation needs no
+     * confirmation.
+     */
     isDemoWork: ({ clusterName }: RunningWork): boolean =>
       deps.worksInBackground === true &&
       !isClosed &&

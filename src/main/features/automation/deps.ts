@@ -20,13 +20,19 @@ export interface AutomationDeps {
     caller: Caller,
     signal: AbortSignal,
   ) => Promise<Operation>
-  /** The latest measurement, or why there is none. Null if the service is scaled to 0. */
+  /**
+   * Returns the service's latest load, or a problem that explains why the load is unavailable. Returns null if
+   * the service is scaled to 0.
+   */
   readonly loadOf: (connectionId: string, service: string, metric: ByLoad['figure']) => Load | Problem | null
   /** Services with autoscaler labels, or null if the cluster is not connected. */
   readonly listAutoscaled: (connectionId: string) => readonly AutoscaledService[] | null
   /** Whether the action would restart a job that is still running, no matter who started it. */
   readonly isJobRunning: (connectionId: string, action: Action) => boolean
-  /** Returns why none of a job's tasks can start. Null if they can, or if the action does not run a job. */
+  /**
+   * If none of a job's tasks can start, returns the reason. Returns null if tasks can start or if the action
+   * does not run a job.
+   */
   readonly getStallReason: (connectionId: string, action: Action) => string | null
   readonly isConnected: (connectionId: string) => boolean
   /** The alerts of one alert rule that were raised after `mark`, oldest first. */
@@ -60,7 +66,10 @@ export interface RaisedAlert extends Readonly<AlertCursor> {
 }
 
 export interface Load extends LoadSample {
-  /** How many of `more` additional tasks fit on the nodes, and why the rest do not. */
+  /**
+   * Estimates how many additional tasks fit on the nodes, up to `more`. Also returns the reasons why the
+   * remaining tasks do not fit.
+   */
   readonly checkCapacity: (more: number) => Pick<CapacityEstimate, 'placed' | 'reasons'>
 }
 

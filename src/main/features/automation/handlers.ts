@@ -1,4 +1,5 @@
-// The handlers for rules: access checks that depend on a stored rule, and audit entries.
+// API handlers for automation rules. They write audit log entries and run the access checks that need the
+// stored rule.
 import { isDeepStrictEqual } from 'node:util'
 import { assertAccess } from '../../../shared/access/access.ts'
 import { getRequiredAccess, type Action } from '../../../shared/actions/index.ts'
@@ -26,7 +27,10 @@ interface AutomationHandlerDeps {
   readonly ruleStore: RuleStore
 }
 
-/** Records who changed a rule. The rule's own actions appear in the audit log under the user `a rule`. */
+/**
+ * Records in the audit log who changed a rule. Actions that the rule runs are logged separately, with the
+ * user name `a rule`.
+ */
 export function recordRuleChange(
   { clusters, audit }: Pick<AutomationHandlerDeps, 'clusters' | 'audit'>,
   { user: who, via }: Caller,
@@ -93,7 +97,8 @@ export function automationHandlers(
         assertWritable(clusters.connection(rule.connectionId))
         await authorize(next, context)
         await rejectMissingServices(clusters, next, rule.actions, context.signal)
-        // Reject the change if the actions were edited during the checks, because the new actions were not authorized.
+        // Reject the request if someone edited the rule's actions while access was being checked. The check did not
+        // cover the new actions.
         if (!isDeepStrictEqual(rules.get(id).rule.actions, rule.actions)) throw concurrentChangeError(rule)
       }
       rules.change(id, to, context.caller)
@@ -118,8 +123,8 @@ export function automationHandlers(
 }
 
 /**
- * Checks that the caller could create this rule, which is required to edit, enable or run it. The generic API access
- * check cannot do this, because the request contains only the rule's id.
+ * A caller may edit, enable or run a rule only if they would be allowed to create it. The generic API access
+ * check cannot verify this, because the request contains only the rule's ID.
  */
 async function authorize(
   rule: AutomationRule,

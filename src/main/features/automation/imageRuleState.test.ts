@@ -1,4 +1,4 @@
-// Tests image rules and their stored state against a fake engine with one service and a registry.
+// Tests image update rules and their stored state. The fake Docker engine has one service and a registry.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

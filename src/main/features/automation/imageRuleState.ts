@@ -1,5 +1,6 @@
-// Tracks the state of image update rules between runs. The state (`lastImage` and `except`) is stored in the
-// rule's actions, so it survives restarts and moves with the rule. services/imageRule.ts interprets it.
+// Tracks the state that image update rules need between runs: `lastImage` and `except`. The state is stored
+// in the rule's actions, so it survives restarts and a move to another host. services/imageRule.ts
+// interprets the state.
 import type { Action, ActionOf } from '../../../shared/actions/index.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
 import { imageReference } from '../../../shared/model/serviceSpec.ts'
@@ -50,7 +51,8 @@ export function imageRuleTools(ruleStore: RuleStore, { ruleId }: Caller): Pick<A
 
 /**
  * Adds image state to the actions of a new or edited rule. If the target image changed, `lastImage` is reset
- * to the service's current image. Other edits keep it, so that they cannot make the rule revert a newer release.
+ * to the service's current image. Other edits leave `lastImage` unchanged. Otherwise an edit could make the
+ * rule revert a newer release.
  * @param currentImage returns undefined if the cluster is unreachable or has no such service
  */
 export function withImageState(

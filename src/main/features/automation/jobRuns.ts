@@ -20,9 +20,8 @@ const CONTAINERS_TO_KEEP = 5
 const containers = list(z.object({ Id: z.string(), Created: z.number() }))
 
 /**
- * Each run of a job leaves a stopped container behind, because Docker's task history limit does not apply to
- * jobs.
- * Removes all but the newest stopped containers of a job on one node, and returns the number removed.
+ * Removes a job's older stopped containers from one node, and returns the number removed. Each run of a job
+ * leaves a stopped container behind, because Docker's task history limit does not apply to jobs.
  */
 async function pruneJobContainers(node: Engine, serviceId: string, signal: AbortSignal): Promise<number> {
   const about = 'the containers of earlier runs'
@@ -48,7 +47,7 @@ export function jobRuns({ clusters, nodeLinks }: Pick<Core, 'clusters' | 'nodeLi
   }
 
   /**
-   * Cleans up on the nodes of the run that just finished.
+   * Removes the job's old containers from the nodes on which the job just ran.
    * @returns lines for the run's log
    */
   const cleanUp = async (connectionId: string, job: Service, closing: AbortSignal): Promise<string[]> => {
@@ -79,7 +78,10 @@ export function jobRuns({ clusters, nodeLinks }: Pick<Core, 'clusters' | 'nodeLi
       return job?.running === 0 && job.overdue > 0 ? (job.reason?.plain ?? 'No task has started') : null
     },
 
-    /** Called after each action of a run. If the action ran a job, cleans up its earlier containers. */
+    /**
+     * Called after each action that a rule runs. If the action ran a job, removes containers from earlier runs
+     * of that job.
+     */
     finish: async (
       connectionId: string,
       action: Action,

@@ -1,4 +1,4 @@
-// Reads a service's load from the latest metrics, or says why that load cannot be trusted.
+// Reads a service's load from the latest metrics. If the metrics are unreliable, returns the reason instead.
 import type { ByLoad } from '../../../shared/model/automation.ts'
 import { isLive } from '../../../shared/model/connection.ts'
 import { MAX_METRICS_AGE_MS, getTaskUsagePercent } from '../alerts/index.ts'

@@ -160,7 +160,10 @@ interface Days {
 }
 
 const TRAILING_TIMES = new RegExp(`^(?<days>.*?)(?:^|,? )(?:at )?(?<times>${TIMES})$`)
-/** Matches times followed by days. Excludes a bare leading number, which is more likely a count than an hour. */
+/**
+ * Matches a schedule in which the times come before the days. It does not match text that starts with a
+ * plain number, because that number is more likely a count than an hour.
+ */
 const LEADING_TIMES = new RegExp(String.raw`^(?:at |(?!\d+ (?![ap]m)))(?<times>${TIMES}),? (?<days>.+)$`)
 
 /** Parses text such as `daily at 3`, `Mon-Fri 9:00`, `3am on sundays`, `every 2 days` or `monthly on the 15th`. */
@@ -287,7 +290,10 @@ const dayNumber = (word: string): number =>
 interface Time {
   readonly hour: number
   readonly minute: number
-  /** True for `5`, `5:00` and `11`, which may mean the afternoon; false for `05:00`, `11:00` and `5 am`. */
+  /**
+   * True if the time could be either am or pm, such as `5`, `5:00` or `11`. False for `05:00`, `11:00` and `5
+   * am`.
+   */
   readonly isAmbiguous: boolean
   /** Like `isAmbiguous`, but also true for `11:00`, because `every night at 11:00` means 23:00. */
   readonly mayBePm: boolean

@@ -7,7 +7,7 @@ import { simulateScaling } from './autoscaler.ts'
 const MAX_POINTS = 300
 
 /**
- * @param history the first series of each metric is the total of all tasks
+ * @param history the recorded metrics. For each metric, the first series is the total of all tasks.
  * @param taskLimit the limit of one task in the chart's unit, or null if no task has been measured
  */
 export function previewLoad(

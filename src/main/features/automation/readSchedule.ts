@@ -9,7 +9,7 @@ const DAY_MS = 86_400_000
 type Timing = Omit<Schedule, 'words'>
 
 /**
- * @param now an interval without a start date is counted from this day
+ * @param now the start date for an interval schedule that does not specify one
  * @throws AppError `input.invalid`, naming the field `schedule` or `timeZone`
  */
 export function readSchedule(text: string, timeZone: string, now = new Date()): Schedule {
@@ -27,7 +27,8 @@ export function readSchedule(text: string, timeZone: string, now = new Date()): 
   const startTime = unit === 'minutes' ? ` ${formatTime({ hour, minute })}` : ''
   return {
     cron,
-    // Including the start date in the text keeps the interval aligned when the rule is edited.
+    // Include the start date in the text. Otherwise editing the rule would restart the interval from the day of
+    // the edit.
     words: `${words} starting ${localDate(start, timeZone)}${startTime}`,
     timeZone,
     interval: { unit, count, start: start.toISOString() },

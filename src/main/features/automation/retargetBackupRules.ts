@@ -1,4 +1,5 @@
-// Rewrites backup rules when a service's data moves to another volume or node, so that they do not back up the abandoned volume.
+// Updates backup rules when a service's data moves to another volume or node. Otherwise the rules would keep
+// backing up the old volume.
 import type { Action } from '../../../shared/actions/index.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
 import type { DataSource } from '../../../shared/model/backup.ts'

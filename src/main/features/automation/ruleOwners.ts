@@ -1,4 +1,5 @@
-// A rule belongs to the token that created or last changed it, and is disabled when that token is revoked or expires.
+// Each rule is owned by the access token that created or last changed it. The rule is disabled when that
+// token is revoked or expires.
 import type { Caller } from '../../../shared/contract/index.ts'
 import type { AutomationRule } from '../../../shared/model/automation.ts'
 import type { OwnedRule } from '../../../shared/model/person.ts'

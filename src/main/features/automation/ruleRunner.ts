@@ -11,7 +11,10 @@ const MAX_LOG_LINES = 40
 const MAX_WAIT_HOURS = 24
 const RECORD_RETRY_DELAY_MS = 30_000
 
-/** These errors repeat until somebody changes the files or deploys them manually, so the commit is not retried. */
+/**
+ * A deploy that fails with one of these errors is not retried. It would fail again until someone changes the
+ * files or deploys them manually.
+ */
 const PERMANENT_ERRORS = new Set<ErrorCode>([
   'compose.invalid',
   'input.invalid',
@@ -45,7 +48,10 @@ export class Runner {
     this.#deps = deps
   }
 
-  /** Whether the rule is running, or every one of its actions would restart a running job. */
+  /**
+   * Returns true if the rule is running. Also returns true if all of its actions target jobs that are still
+   * running.
+   */
   isBusy({ id, connectionId, actions }: AutomationRule): boolean {
     const { ruleStore: store, isJobRunning } = this.#deps
     return store.isRunning(id) || actions.every((action) => isJobRunning(connectionId, action))
@@ -72,8 +78,9 @@ export class Runner {
   }
 
   /**
-   * Stops the rule's current run, which is recorded as `skipped` with the code `cancelled` and this detail.
-   * @returns after the run is recorded; false if this process is not running the rule
+   * Stops the rule's current run and waits until the result is recorded. The run is recorded as `skipped`,
+   * with the code `cancelled` and the given `detail`.
+   * @returns false if this process is not running the rule
    */
   async cancel(ruleId: string, detail: string): Promise<boolean> {
     const run = this.#active.get(ruleId)
@@ -88,7 +95,7 @@ export class Runner {
     return this.#active.get(ruleId)?.recorded
   }
 
-  /** Stores or clears the rule's problem. `since` stays the same until the rule has no problem. */
+  /** Stores or clears the rule's problem. If one problem replaces another, the `since` timestamp is kept. */
   setProblem({ id, problem: current }: AutomationRule, problem: Problem | null): void {
     if (problem?.code === current?.code && problem?.text === current?.text) return
     const since = current?.since ?? new Date().toISOString()
@@ -104,7 +111,8 @@ export class Runner {
   }
 
   /**
-   * If the rule has waited too long, records a failed run, which ends the wait.
+   * Decides whether a blocked rule keeps waiting to start. If it has waited too long, records a failed run
+   * instead.
    * @returns `blocker` if the rule is still waiting, otherwise null
    */
   waitOrGiveUp(
@@ -125,7 +133,10 @@ export class Runner {
     return null
   }
 
-  /** Returns a problem while runs are being skipped, so that a job that never finishes does not go unnoticed. */
+  /**
+   * Returns a problem while the rule's runs are being skipped. Otherwise the user would not notice a job that
+   * never finishes.
+   */
   skipping(rule: AutomationRule): Problem | null {
     if (!this.isBusy(rule) || this.#deps.ruleStore.runsOf([rule.id], 1)[0]?.code !== 'overlap') return null
     return { code: 'previousRun', text: `Runs are skipped until ${this.#describeBusy(rule)} finishes` }
@@ -180,12 +191,13 @@ export class Runner {
       // Do not retry during shutdown: the database may be closed. The next start marks the run as interrupted.
       if (this.#closing.signal.aborted) return
       log('error', 'A run could not be recorded', { error: String(error) })
-      // The disk may be full. Until the result is saved, the rule counts as running and cannot run again.
+      // Saving failed, possibly because the disk is full, so retry later. Until the result is saved, the rule
+      // counts as running and cannot run again.
       setTimeout(() => this.#save(runId, rule, result), RECORD_RETRY_DELAY_MS).unref()
     }
   }
 
-  /** An action that fails, times out or is skipped does not keep the later ones from running. */
+  /** Runs the rule's actions. Later actions still run if an earlier action fails, times out or is skipped. */
   async #runActions(
     { id, connectionId, actions }: AutomationRule,
     cancelled: AbortSignal,
@@ -241,8 +253,9 @@ export class Runner {
       failures.length > 1 ? `; ${pluralize(failures.length, 'action')} of ${actions.length} failed` : ''
     const errorCode = first.error?.code
     const exitCode = first.exitCode ?? first.error?.details?.['exitCode']
-    // A conflict before the deploy starts means that another instance or user changed the stack first, so the run
-    // is skipped. A later conflict is a failure, because the commit is already recorded and will not be retried.
+    // A conflict before the deploy starts means that another Swarmdeck instance or user changed the stack first.
+    // The run then counts as skipped. A conflict during the deploy counts as a failure, because the commit is
+    // already recorded and will not be retried.
     const lostRace = when.kind === 'commit' && errorCode === 'engine.conflict' && operations.length === 0
     // Retry only errors that occurred before Docker accepted the deploy. Later failures would repeat.
     const isTemporary = errorCode !== undefined && operations.length === 0 && !PERMANENT_ERRORS.has(errorCode)

@@ -29,7 +29,10 @@ export interface RuleStore {
   setProblem(id: string, problem: AutomationRule['problem']): void
   /** Records the run, the next due time and the handled alerts in one transaction, so that no run starts twice. */
   startRun(rule: AutomationRule, reason: RunReason, nextAt: Date | null, result?: RunOutcome): number
-  /** Needs the rule's id too, because SQLite reuses the ids of runs that were removed with their rule. */
+  /**
+   * Identifies the run by both its ID and its rule's ID. SQLite can reuse a run ID after a rule and its runs
+   * were deleted.
+   */
   finishRun(run: Pick<AutomationRun, 'id' | 'ruleId'>, outcome: RunOutcome): void
   /** Newest first. */
   runs(connectionId: string, limit: number, ruleId?: string): AutomationRun[]
@@ -47,7 +50,10 @@ export interface RuleStore {
   finishInterruptedRuns(outcome: RunOutcome): void
 }
 
-/** Older runs are deleted, except for a run in progress and the latest completed run. */
+/**
+ * Runs beyond this limit are deleted, oldest first. A run in progress and the latest completed run are
+ * always kept.
+ */
 export const MAX_RUNS_PER_RULE = 100
 const ruleRow = z.object({ next_at: z.string().nullable(), document: z.string() })
 const labelRow = z.object({ connection_id: z.string() })
@@ -95,7 +101,8 @@ export function createRuleStore(database: DatabaseSync, isAlive?: (pid: number) 
     )
   const runs = (where: string, ...values: SQLInputValue[]) =>
     withStoreErrors('read the runs of rules', () =>
-      // Sort and limit by id in a subquery, because the documents can contain large output.
+      // Apply the sort and the limit in a subquery on the IDs, because the stored JSON of a run can contain a lot
+      // of output.
       prepare(
         `SELECT * FROM automation_runs WHERE id IN (SELECT id FROM automation_runs WHERE ${where}) ORDER BY id DESC`,
       )

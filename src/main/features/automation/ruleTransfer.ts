@@ -5,7 +5,10 @@ import type { RuleTransfer } from '../alwaysOn/index.ts'
 import { withStoreErrors, writeDurably } from '../../core/store/database.ts'
 import { createRuleStore, MAX_RUNS_PER_RULE } from './ruleStore.ts'
 
-/** Only this many recent runs keep their output in a transfer, so that the rule fits in one request. */
+/**
+ * When a rule is transferred, output is included only for this many recent runs. This keeps the rule small
+ * enough for one request.
+ */
 const RUNS_WITH_OUTPUT = 5
 
 export function ruleTransfer(database: DatabaseSync): RuleTransfer {

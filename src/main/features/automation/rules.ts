@@ -139,7 +139,10 @@ function validateRule({ when, actions }: Pick<AutomationRule, 'when' | 'actions'
     throw invalidSchedule('This date never occurs.')
 }
 
-/** Also rejects actions that contain a secret, because rules are stored unencrypted. Shell commands are allowed. */
+/**
+ * Throws if the action cannot be used in a rule. That includes actions that contain a secret, because rules
+ * are stored unencrypted. Shell commands are allowed.
+ */
 function rejectUnlessRepeatable(action: Action): void {
   if (mayRepeat(action) && (storesSecretsInRule(action) || isDeepStrictEqual(maskForAudit(action), action)))
     return

@@ -9,12 +9,16 @@ import type { Operations } from '../operations/index.ts'
 const STOP_TIMEOUT_MS = 10 * 60_000
 
 /**
- * How long an action may go without progress. Total time is unlimited, so that large backups can finish. Service, stack
- * and node actions have their own deadlines, which allow a job or command to run without output for a day.
+ * How long an action may run without making progress. The total time is unlimited, so that large backups can
+ * finish. Service, stack and node actions get a longer limit because they have their own timeouts. Those
+ * timeouts let a job or command run for a day without output.
  */
 const idleLimitHours = ({ kind }: Action): number => (/^(?:service|stack|node)\./.test(kind) ? 25 : 1)
 
-/** Aborting `signal` with an AppError stops the operation. Shutdown stops all operations on its own. */
+/**
+ * To stop the operation, abort `signal` with an AppError. That is not needed on shutdown, which already
+ * stops all operations.
+ */
 export async function runOperation(
   operations: Pick<Operations, 'run' | 'watch' | 'find' | 'detach'>,
   connectionId: string,

@@ -45,7 +45,8 @@ export function checkSchedule(
   }
   const reason = isLate ? LATE : ON_TIME
   const blocker = runner.blocker(rule)
-  // With catch-up enabled, wait for the cluster indefinitely. The returned problem raises an alert.
+  // If the schedule catches up on missed runs, wait indefinitely for the cluster to become reachable. The
+  // returned problem raises an alert.
   if (blocker?.code === 'clusterUnreachable' && schedule.catchUp) return blocker
   if (blocker !== null) return runner.waitOrGiveUp(rule, blocker, reason, next)
   runner.start(rule, reason, next)

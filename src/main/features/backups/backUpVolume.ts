@@ -40,14 +40,20 @@ type VolumeUse = VolumeItem['uses'][number]
 const STOP_TIMEOUT_MS = 60_000
 const RESTART_TIMEOUT_MS = 15 * 60_000
 const POLL_INTERVAL_MS = 500
-/** Maximum number of nodes to try for a network share. If all fail, the file server is probably at fault. */
+/**
+ * The maximum number of nodes from which Swarmdeck tries to read a network share. If all attempts fail, the
+ * file server is probably the cause.
+ */
 const MAX_READERS = 3
 
 /** A service that cannot be scaled to 0 is paused instead. */
 export const isStoppable = (service: Service): boolean =>
   service.mode.kind === 'replicated' && service.mode.replicas > 0 && !isIdleRunOnce(service)
 
-/** Throws if a stopped service fails to restart on its original node, even if the backup succeeded. */
+/**
+ * If a service was stopped for the backup, it must restart on its original node. Otherwise this function
+ * throws, even if the backup succeeded.
+ */
 export async function backUpVolume(
   item: VolumeItem,
   context: BackupContext,
@@ -110,7 +116,10 @@ async function restart(
   }
 }
 
-/** Returns without an error on timeout. Containers that are still running are then paused. */
+/**
+ * Waits for the containers to stop. A timeout is not an error, because any containers that still run are
+ * paused afterward.
+ */
 async function waitUntilStopped(
   uses: readonly VolumeUse[],
   stoppedServices: readonly StoppedService[],
@@ -206,7 +215,8 @@ async function readOnNode(
       signal,
     )
   } finally {
-    // Wait for the source stream to unpause the containers. The pipeline does not wait after a cancel or write error.
+    // Closing the source stream unpauses the containers. Wait for that here, because the pipeline does not wait
+    // for it after a cancellation or write error.
     await files.return(undefined)
   }
 }

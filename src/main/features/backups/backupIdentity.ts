@@ -1,5 +1,6 @@
-// Identifies backups by swarm ID and data ID, which stay the same if the connection is renamed or another node reads a share.
-// Legacy backups have neither ID, so the data ID is derived from the manifest and the swarm is matched by cluster name.
+// Identifies backups by swarm ID and data ID. These IDs stay the same if the connection is renamed or a
+// different node reads a network share. Backups from earlier releases have neither ID. For those backups,
+// the data ID is derived from the manifest, and the swarm is matched by cluster name.
 import type { BackupManifest, ClusterData } from '../../../shared/model/backup.ts'
 import { shareAddress, volumeKind } from '../../../shared/storage/shareOptions.ts'
 

@@ -40,7 +40,10 @@ export interface VolumeItem {
   /** Every volume and node where a running container has this data mounted. */
   readonly uses: ReadonlyArray<{ readonly volume: string; readonly on: NodeVolume }>
   readonly services: readonly Service[]
-  /** Running databases stored in this volume. They are paused even if other services keep running. */
+  /**
+   * The running databases that store their files in this volume. They are paused during the backup even if
+   * other services keep running.
+   */
   readonly databases: readonly Service[]
   /** True if no service or container uses the volume on this node. */
   readonly isUnused: boolean
@@ -51,7 +54,7 @@ export interface VolumeItem {
 export type BackupItem =
   | { readonly kind: 'database'; readonly data: ClusterData; readonly service: Service }
   | VolumeItem
-  /** Data that cannot be read. `nodeId` is set if the item stands for all volumes of a node. */
+  /** Data that cannot be read. If `nodeId` is set, the item represents all volumes on that node. */
   | { readonly kind: 'missing'; readonly name: string; readonly nodeId?: string; readonly error: AppError }
 
 export interface BackupPlan {
@@ -132,7 +135,10 @@ function withoutDuplicates(items: readonly BackupItem[]): BackupItem[] {
   )
 }
 
-/** Merges two volumes that point to the same network share, so the services of both are paused or stopped. */
+/**
+ * Merges two backup items whose volumes point to the same network share. The backup then pauses or stops the
+ * services that use either volume.
+ */
 function mergeUsers(item: BackupItem, other: BackupItem): BackupItem {
   if (item.kind !== 'volume' || other.kind !== 'volume') return item
   const services = [...new Set([...item.services, ...other.services])]
@@ -194,7 +200,10 @@ function databaseItems(reference: string, { state, volumes, all }: Context): Bac
       )
 }
 
-/** For databases without dump support, the data folder is unknown, so every volume counts. */
+/**
+ * Whether the volume holds the database's files. If Swarmdeck cannot dump this type of database, it does not
+ * know the data folder. Every volume of the service is then assumed to hold database files.
+ */
 const holdsFilesOf = ({ database }: Service, volume: Volume): boolean =>
   database !== undefined && (!database.dumped || database.mount?.source === volume.name)
 
@@ -249,7 +258,10 @@ function namedVolume(
     : { kind: 'database', data, service }
 }
 
-/** Returns a node only if the volume name refers to the same share on every node that has it. */
+/**
+ * Returns a node that can read the network share. Returns undefined unless the volume name refers to the
+ * same share on all nodes that have the volume.
+ */
 function anyReaderOfShare(volume: Volume | undefined): NodeVolume | undefined {
   const shares = new Set(volume?.on.map(shareAt))
   return shares.size === 1 && !shares.has(null) ? volume?.on[0] : undefined
@@ -279,8 +291,9 @@ function markAbandoned(
 }
 
 /**
- * Decides whether each unreadable node fails the backup or is skipped. The backup fails if a service may have data
- * there. A full backup also fails if the node is up, because the node may run standalone containers.
+ * Handles nodes whose volumes could not be listed. Such a node fails the backup if a service may have data
+ * on it. It also fails a full backup if it is up, because it may run standalone containers. Otherwise the
+ * node is skipped.
  */
 function checkUnreadNodes(
   services: readonly Service[],
@@ -318,12 +331,16 @@ function mayHoldData(nodeId: string, services: readonly Service[], { state, volu
     // Swarm moved a task off this node, but its data is still here.
     if (withoutData.some(({ node }) => node === nodeId)) return true
     if (running > 0 && running >= desired) return false
-    // A service scaled to 0 has no tasks, so assume that a volume found on no other node may be on this node.
+    // A service that is scaled to 0 has no tasks that show where its data is. If no other node has its volume,
+    // assume that the volume may be on this node.
     return nodeTasks.length > 0 || local.some((name) => (nodesByVolume.get(name) ?? []).length === 0)
   })
 }
 
-/** Reports network shares that a service uses but no node has a volume for, such as after a prune. */
+/**
+ * Reports network shares that a service uses, but whose Docker volume does not exist on any node. This can
+ * happen after a volume prune.
+ */
 const findUnmountedShares = (services: readonly Service[], { state, volumes }: Context): BackupItem[] =>
   volumes.flatMap((volume) => {
     if (volume.on.length > 0 || (volume.kind !== 'nfs' && volume.kind !== 'cifs')) return []

@@ -1,4 +1,5 @@
-// The backup status of each volume and database: whether a backup exists, is recent and is known to restore.
+// Computes the backup status of each volume and database. The status shows whether a backup exists, whether
+// it is recent, and whether it is known to be restorable.
 import type { ClusterData, DataSource } from '../../../shared/model/backup.ts'
 import type { DataWithBackups, BackupSummary } from '../../../shared/model/backupOverview.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
@@ -113,7 +114,10 @@ const matchesSource = (source: DataSource, { source: own, share }: ClusterData):
       (typeof share === 'string' || source.node === own.node)
     : own.kind === 'database' && source.service === own.service
 
-/** Returns a status if the database runs, or was last backed up, on a lost node. Otherwise returns null. */
+/**
+ * Returns the backup status of a database on a lost node. A database also counts if its last backup came
+ * from a lost node. Returns null for other databases.
+ */
 function getLostDatabaseStatus(
   data: ClusterData,
   series: readonly StoredBackup[],
@@ -143,7 +147,10 @@ export interface BackupProblem {
   readonly why: string
 }
 
-/** What is wrong with the backups of one volume or database, worst first. Each problem is also an alert. */
+/**
+ * Lists the problems with the backups of one volume or database, worst first. Each problem also raises an
+ * alert.
+ */
 export function findBackupProblems(backups: readonly StoredBackup[]): BackupProblem[] {
   const problems: BackupProblem[] = []
   const [newest] = backups
@@ -203,7 +210,8 @@ function stateOf(
   if (excluded) return { state: 'backedUp', why: null }
   const newestBackupMs = Date.parse(newest.createdAt)
   const overdueRule = rules.find(({ due: [latest, previous], failed }) => {
-    // Require a backup from the latest scheduled run only if that run failed. Otherwise it may still be in progress.
+    // The latest scheduled run may still be in progress, so a backup from the previous run is normally recent
+    // enough. That does not apply if the latest run has failed.
     const requiredSince = failed === null ? previous : latest
     return requiredSince !== undefined && newestBackupMs < requiredSince.getTime()
   })

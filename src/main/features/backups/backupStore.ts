@@ -53,7 +53,10 @@ const FILE_EXTENSIONS: Readonly<Record<DataKind, string>> = {
 /** A data file older than this that has no manifest is a leftover of an interrupted backup. */
 const LEFTOVER_AGE_MS = 24 * 60 * 60_000
 const PARALLEL_READS = 8
-/** Another process may use the same database, and its writes raise no change event here. */
+/**
+ * The cache must expire because another process may write to the same database. This process is not notified
+ * of such writes.
+ */
 const CACHE_TTL_MS = 30_000
 
 export function createBackupStore({
@@ -95,7 +98,10 @@ export function createBackupStore({
     })
   }
 
-  /** Fills in the swarm of legacy backups, if it is known, and the current location of moved volumes. */
+  /**
+   * Completes a cached backup. For a backup from an earlier release, adds the swarm ID if it is known. For a
+   * volume that has moved, sets the current location.
+   */
   const toStoredBackup = (destination: string): ((cached: Omit<CachedBackup, 'version'>) => StoredBackup) => {
     const { legacyOwners = [] } = destinations.find(destination)
     const moves = store.listMoves()
@@ -175,8 +181,8 @@ export function createBackupStore({
   }
 
   /**
-   * Removes files left by interrupted backups. Their age is measured against the manifest that was just written,
-   * because the destination's clock may differ from this computer's.
+   * Removes files left by interrupted backups. The destination's clock may differ from this computer's clock.
+   * File ages are therefore measured against the timestamp of the manifest that was just written.
    */
   const removeLeftovers = async (
     storage: BackupStorage,
@@ -364,7 +370,10 @@ export function createBackupStore({
 const toError = (error: unknown): Error => (error instanceof Error ? error : new Error(String(error)))
 const newestFirst = (a: StoredBackup, b: StoredBackup): number => b.createdAt.localeCompare(a.createdAt)
 
-/** Strips the partial-file suffix from the end only, because a folder name may also contain it. */
+/**
+ * Removes the suffix that marks a partial file. Only the end of the path is checked, because a folder name
+ * may contain the same text.
+ */
 const finalPath = (path: string): string =>
   path.endsWith(PARTIAL_FILE_SUFFIX) ? path.slice(0, -PARTIAL_FILE_SUFFIX.length) : path
 
@@ -374,7 +383,10 @@ const toSafeName = (name: string): string =>
 
 const manifestPathOf = (path: string): string => path.replace(/\.[^/]*$/, '.json')
 
-/** File names go in the hint only: alerts display the message, and the files may belong to another cluster. */
+/**
+ * Lists the file names in the error's hint, not in its message. Alerts display the message, and the files
+ * may belong to another cluster.
+ */
 const unreadableManifestsError = (paths: readonly string[]): AppError =>
   new AppError(
     'backup.damaged',

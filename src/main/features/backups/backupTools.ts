@@ -5,7 +5,10 @@ import type { Settings, SettingsRequest } from './definitions/readSettings.ts'
 
 export interface BackupTools extends ActionTools {
   readonly copies: ScopedBackups
-  /** Covers all swarms, so an action that reads or removes a definition must set `isShared`. */
+  /**
+   * Stores the cluster definitions of all swarms, not only this swarm. An action that reads or removes a
+   * definition must therefore set `isShared`.
+   */
   readonly definitions: DefinitionStore
   readonly readSettings: (request: SettingsRequest) => Settings
 }

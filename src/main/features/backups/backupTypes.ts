@@ -1,4 +1,5 @@
-// Interfaces to stored backups. `BackupStore` covers all swarms, and `ScopedBackups` is one caller's view of it.
+// Interfaces for accessing stored backups. `BackupStore` covers all swarms. `ScopedBackups` covers only the
+// backups that one caller may access.
 import type { BackupManifest, FileProblem, RetentionPolicy } from '../../../shared/model/backup.ts'
 import type { BackupStorage } from './storage/storage.ts'
 
@@ -18,7 +19,10 @@ export interface StoredBackup extends BackupManifest {
 
 export type BackupRef = Pick<StoredBackup, 'destination' | 'path'>
 
-/** An uncompressed stream, or a zstd stream from the node. Once that ends, `bytes()` returns the uncompressed size. */
+/**
+ * The data to back up. It is either an uncompressed stream or a stream that the node compressed with zstd.
+ * After a zstd stream ends, `bytes()` returns its uncompressed size.
+ */
 export type BackupData =
   AsyncIterable<Uint8Array> | { readonly zstd: AsyncIterable<Uint8Array>; bytes(): number }
 
@@ -56,8 +60,9 @@ export interface BackupStore extends BackupAccess {
 
 export interface ScopedBackups extends BackupAccess {
   /**
-   * Compresses and, if the destination requires it, encrypts the data, then verifies the stored size. Nothing is left behind if `data`
-   * throws, the signal fires or the connection breaks. Deletes no backup: call `finishBackup` afterward.
+   * Compresses and stores the data, then verifies the stored size. The data is also encrypted if the
+   * destination requires it. No files are left behind if `data` throws, `signal` aborts or the connection
+   * breaks. This method does not delete old backups, so call `finishBackup` afterward.
    * Errors: `backup.destinationFull`, `backup.destinationRefused`, `ssh.*`, and any error from `data`.
    */
   add(destination: string, backup: NewBackup, data: BackupData, signal: AbortSignal): Promise<StoredBackup>
@@ -66,7 +71,7 @@ export interface ScopedBackups extends BackupAccess {
   listOwn(destination: string, signal: AbortSignal): Promise<StoredBackup[]>
   /** Returns the cached backups that have the same source and destination, newest first. */
   seriesOf(backup: StoredBackup): StoredBackup[]
-  /** Predicts which backups `prune` could delete once each of `dataIds` has a new backup. */
+  /** Predicts which backups `prune` could delete after the next backup of each source in `dataIds`. */
   wouldDelete(
     destination: string,
     dataIds: readonly string[],
@@ -78,7 +83,10 @@ export interface ScopedBackups extends BackupAccess {
    * @returns the deleted backups
    */
   prune(added: StoredBackup, keep: RetentionPolicy | undefined, signal: AbortSignal): Promise<StoredBackup[]>
-  /** Records a test or restore result, without error text. Ignores failures unrelated to the backup. Never throws. */
+  /**
+   * Records the result of a restore or restore test, without the error text. A failure is ignored if the
+   * backup did not cause it. Never throws.
+   */
   recordLoad(
     backup: BackupRef,
     result: { readonly holds: string } | { readonly error: unknown },

@@ -75,7 +75,8 @@ const removeVolumes = (): Promise<unknown> =>
         node,
         'sh',
         '-c',
-        // Killing a node can leave a container in any state, such as the helper of a running backup.
+        // Force-remove the containers first. Killing a node can leave containers behind in any state, such as the
+        // helper container of a backup.
         'for v in $(docker volume ls -q); do docker ps -aq --filter volume=$v | xargs -r docker rm -f; docker volume rm $v; done',
       )
       expect(dockerOn(node, 'volume', 'ls', '-q')).toBe('')

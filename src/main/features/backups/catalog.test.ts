@@ -1,4 +1,5 @@
-// Identity, retention and scheduled restore tests through the whole application, on the demo swarm.
+// Tests backup identity, retention and scheduled restore tests. Runs the whole application against the demo
+// swarm.
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -168,7 +168,8 @@ export function openCatalog(
       log: deps.log,
       failureMessage: 'Backup destinations could not be checked',
       run: (signal) => {
-        // Each result is saved with its destination. Not awaited, so that one slow destination does not delay the others.
+        // Refresh the backup list of each destination. `list` saves its own result. The calls are not awaited, so
+        // that one slow destination does not delay the others.
         for (const { name } of destinationStore.list()) backupStore.list(name, signal).catch(() => {})
       },
     })

@@ -1,5 +1,6 @@
-// Cleans up after a process that was killed during a backup or restore: removes its containers and staging
-// volumes, and unpauses the containers it had paused. Runs as soon as the cluster is connected.
+// Cleans up if Swarmdeck was killed during a backup or restore. Removes the temporary containers and staging
+// volumes, and unpauses any containers that were left paused. The cleanup runs as soon as the cluster is
+// connected.
 import type { ActionTools } from '../../core/actions/tools.ts'
 import type { Log } from '../../core/deps.ts'
 import type { Clusters } from '../../core/state/clusters.ts'

@@ -86,7 +86,10 @@ async function* pipeThrough(data: Bytes, transform: Transform, signal: AbortSign
 export class StreamMonitor {
   readonly #hash: Hash | null
   bytes = 0
-  /** The source's original error. A connection or worker thread downstream may replace it with another. */
+  /**
+   * The error that the source stream threw. It is saved here because a later stage, such as a connection or
+   * worker thread, may report a different error.
+   */
   thrown: { readonly error: unknown } | null = null
 
   constructor(hash: Hash | null = null) {

@@ -1,5 +1,5 @@
-// Determines which services have a backup of their node-local data, and adds that to the cluster state for
-// health findings and node failure forecasts.
+// Determines which services have a backup of their local volumes. The result is added to the cluster state.
+// It is used for health findings and to predict the impact of a node failure.
 import { isUsable } from '../../../shared/model/backup.ts'
 import type { NewestBackup } from '../../../shared/model/backupOverview.ts'
 import type { ClusterState, ServiceBackups } from '../../core/state/clusterState.ts'
@@ -12,7 +12,10 @@ import { belongsTo, dataIdOf, dataIdOfBackup, type Swarm } from './backupIdentit
 /** The IDs of the nodes that hold each service's local volumes, by service ID. */
 type DataNodes = ReadonlyMap<string, readonly string[]>
 
-/** A service keeps its `previous` nodes while it has no running task, or while its tasks are not loaded. */
+/**
+ * Finds the nodes that hold each service's data. Reuses the nodes from `previous` if a service has no
+ * running task or its tasks are not loaded.
+ */
 export function findDataNodes(
   { services, tasks }: Pick<ClusterState, 'services' | 'tasks'>,
   previous?: DataNodes,
@@ -43,7 +46,8 @@ export function computeCoverage(
     const ids = [nodeId, nodes.get(nodeId)?.hostname ?? nodeId].map((node) =>
       dataIdOf({ source: { kind: 'volume', volume, node }, name: volume, share: null }),
     )
-    // A share that was created outside the service's spec looks like a local volume, but is the same on every node.
+    // Also accept a backup of a network share, which has the same data on every node. If the share's volume was
+    // created separately, it looks like a local volume in the service spec.
     return newest(volume, ({ dataId }) => ids.includes(dataId) || dataId.startsWith('share:'))
   }
   const found = new Map<string, string | null>()

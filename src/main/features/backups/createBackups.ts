@@ -33,7 +33,10 @@ const RETRY_DELAY_MS = 5000
 /** How long a retry waits for Swarm to restart a database task after its node was unreachable. */
 const TASK_RESTART_TIMEOUT_MS = 5 * 60_000
 
-/** Errors: `input.invalid` if there is nothing to back up. The failures of single items are reported at the end. */
+/**
+ * Throws `input.invalid` if there is nothing to back up. If individual volumes or databases fail, those
+ * failures are reported at the end.
+ */
 export async function createBackups(
   action: BackupAction,
   context: ActionContext<BackupTools>,
@@ -69,7 +72,8 @@ export async function createBackups(
     async *run(signal, steps) {
       if (item.kind === 'missing') throw item.error
       const abandoned = item.kind === 'volume' ? item.abandoned : undefined
-      // Fail scheduled backups of a volume that is no longer used. Succeeding would hide that the live data has no backup.
+      // Fail a scheduled backup if the service has moved to another volume. A success would hide the fact that the
+      // current volume has no backup.
       if (abandoned !== undefined && tools.caller.ruleId !== undefined) throw abandoned
       const backup = yield* backUp(item, { ...shared, steps }, signal)
       bytes += backup.bytes
@@ -125,7 +129,10 @@ interface Omission {
   readonly advice: string
 }
 
-/** The data that a backup leaves out without failing. The preview and the result both list it. */
+/**
+ * Describes the data that a backup skips. Skipping it is not a failure. Both the preview and the result show
+ * this list.
+ */
 export function describeOmissions({ excluded, unsupported, skippedNodes }: BackupPlan): Omission[] {
   const all: Omission[] = [
     {

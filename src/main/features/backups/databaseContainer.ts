@@ -24,7 +24,10 @@ export interface DatabaseContainer {
 }
 
 export interface InspectedServer extends DataLayout {
-  /** The mount containing the data folder. `volume` is empty unless it is a volume mount. Undefined if Docker lists no mounts. */
+  /**
+   * The mount that contains the data folder. Its `volume` field is empty if it is not a volume mount. The
+   * whole value is undefined if Docker lists no mounts.
+   */
   readonly dataMount: { readonly volume: string; readonly target: string } | null | undefined
   readonly args: readonly string[]
   readonly hasRedisConfigFile: boolean
@@ -97,8 +100,8 @@ function redisPassword(command: readonly string[], args: readonly string[]): str
 }
 
 /**
- * Checks that Redis reads the files that a restore writes. A config file can override their paths, and Redis would
- * then start empty. Does nothing for other databases.
+ * Checks that Redis loads its data from the paths that a restore writes to. A config file can change these
+ * paths, and Redis would then start empty. Does nothing for other databases.
  * Errors: `engine.conflict` if the paths differ, `host.commandFailed` if the settings cannot be read.
  * @param isLoading if true, append-only mode must also be off, because that mode makes Redis ignore the dump
  */

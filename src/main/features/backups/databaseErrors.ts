@@ -1,5 +1,6 @@
-// Turns the output of database tools into a short error. The output may quote statements, rows and passwords, so it is never passed on:
-// a message consists of fixed text, an error number and at most the name of a schema object or setting.
+// Converts the output of database tools to a short error message. The raw output is never included, because
+// it may quote statements, rows and passwords. A message contains only fixed text, an error number, and
+// sometimes the name of a schema object or setting.
 import { AppError } from '../../../shared/errors.ts'
 
 export interface ToolFailure {
@@ -24,7 +25,10 @@ const NODE_REASONS = {
   killed: 'it was killed',
 }
 
-/** The first matching pattern wins. `$1` inserts its capture group, which must match only a name, never user data. */
+/**
+ * The first matching pattern wins. In the message, `$1` is replaced by the pattern's capture group. That
+ * group must capture only a name, never user data.
+ */
 const CAUSES: readonly Cause[] = [
   [
     /^swarmdeck: no data files/,
@@ -107,8 +111,8 @@ const EXIT_CAUSES: Readonly<Record<number, readonly [reason: string, hint: strin
 const ERROR_NUMBER = /ERROR: {2}([\dA-Z]{5}):|^ERROR (\d{4})\b|: (?:Got e|E)rror:? (\d{4})\b|\b(E11000)\b/
 
 /**
- * @param summary as in `The dump of shop_db failed`
- * @param fallbackHint for causes without a hint of their own
+ * @param summary the start of the message, such as `The dump of shop_db failed`
+ * @param fallbackHint the hint to show if the detected cause has no specific hint
  */
 export function databaseError(
   summary: string,

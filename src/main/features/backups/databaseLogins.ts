@@ -12,7 +12,10 @@ export interface DatabaseLogin {
 
 const quoteSql = (text: string): string => `'${text.replaceAll(/['\\]/g, '$&$&').replaceAll('\r', '\\r')}'`
 
-/** The statements run in the dump's session, because a new session would need the old password. */
+/**
+ * Appends the SQL statements that change passwords to the dump. They must run in the same database session
+ * as the dump, because a new session would need the old password.
+ */
 export async function* appendPasswordChanges(
   kind: DatabaseKind,
   dump: AsyncIterable<Uint8Array>,
@@ -33,7 +36,10 @@ export async function* appendPasswordChanges(
   }
 }
 
-/** A MongoDB dump cannot contain commands. The temporary server runs without authentication. */
+/**
+ * Sets the password in a separate step, because commands cannot be appended to a MongoDB dump. The old
+ * password is not needed, because the temporary server runs without authentication.
+ */
 export async function setMongoPassword(
   engine: Engine,
   container: string,

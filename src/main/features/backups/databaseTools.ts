@@ -1,5 +1,6 @@
-// Dump and load scripts for each database type. They run in the database's container and read the credentials
-// from the variables of the official images, so Swarmdeck does not need to know them.
+// Defines the dump and load scripts for each database type. The scripts run in the database's container.
+// They read the credentials from the environment variables of the official images, so Swarmdeck does not
+// need to know the credentials.
 import { randomBytes } from 'node:crypto'
 import type { DatabaseKind } from './databaseImages.ts'
 
@@ -8,7 +9,10 @@ export interface DatabaseTools {
   readonly dump: string
   /** Stops the dump identified by the `SWARMDECK_DUMP` variable, and releases its database locks. */
   readonly stop: string
-  /** A dump that sends nothing for this long is stopped. Only PostgreSQL's tool has a lock timeout of its own. */
+  /**
+   * A dump is stopped if it produces no output for this long. It may be waiting for a lock, and only the
+   * PostgreSQL dump tool has its own lock timeout.
+   */
   readonly stallTimeoutMs: number
   /**
    * Checks for the dump's end marker.
@@ -21,7 +25,10 @@ export interface DatabaseTools {
   readonly inheritedEnv: readonly string[]
   /** Whether the temporary server also copies the service's arguments. */
   readonly inheritsArgs: boolean
-  /** Command-line options to copy from the service even if its other arguments are dropped. */
+  /**
+   * Command-line options that the temporary server always copies from the service, even if it cannot use the
+   * service's other arguments.
+   */
   readonly inheritedOptions: readonly string[]
   /** The command-line option that sets the data folder. */
   readonly folderOption: string | null
@@ -35,7 +42,10 @@ export interface DatabaseTools {
 
 export const TAIL_BYTES = 1000
 
-/** `first A B` prints the value of A or the contents of the file named by A_FILE, and falls back to B. */
+/**
+ * Defines the shell function `first`. `first A B` prints the variable A, or the contents of the file that
+ * A_FILE names. If neither is set, it tries B.
+ */
 const FIRST_VALUE_FUNCTION = [
   'first() {',
   '  for name in "$@"; do',
@@ -91,7 +101,10 @@ export const REDIS_FILES_SCRIPT = buildScript(
   'done',
 )
 
-/** Superuser password of the temporary server. It remains in effect if the dump sets none, so it must be unguessable. */
+/**
+ * The superuser password of the temporary server. It must be unguessable, because the restored database
+ * keeps it if the dump sets no password.
+ */
 const password = randomBytes(18).toString('hex')
 
 /** Finds the client and dump programs, which were named `mysql` and `mysqldump` before MariaDB 11. */
@@ -110,7 +123,8 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
       'export PGAPPNAME="$SWARMDECK_DUMP"',
       `exec pg_dumpall -U "$user" --lock-wait-timeout=${LOCK_TIMEOUT_MS}`,
     ),
-    // Stop the dump with SQL. PostgreSQL runs as PID 1 and restarts all sessions if it reaps a killed process.
+    // Stop the dump through SQL instead of killing it. PostgreSQL runs as PID 1, and it restarts all sessions if
+    // it reaps a killed process.
     stop: buildScript(
       ...postgresLogin,
       `end() { psql -U "$user" -d template1 -qXc "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = '$SWARMDECK_DUMP'"; }`,
@@ -155,7 +169,8 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
       '"$dump" --help 2>/dev/null | grep -q set-gtid-purged && set -- "$@" --set-gtid-purged=OFF',
       'MYSQL_PWD=$(first MARIADB_ROOT_PASSWORD MYSQL_ROOT_PASSWORD)',
       '"$client" -uroot -e "DO 1" 2>/dev/null && exec "$dump" -uroot "$@" --all-databases',
-      // Root may have a random password. In that case, the application user dumps its own database and account.
+      // The root password may be random and unknown. The dump then runs as the application user and covers only
+      // that user's database and account.
       'user=$(first MARIADB_USER MYSQL_USER) || exec "$dump" -uroot "$@" --all-databases',
       'MYSQL_PWD=$(first MARIADB_PASSWORD MYSQL_PASSWORD)',
       'name=$(first MARIADB_DATABASE MYSQL_DATABASE) || { echo "root cannot log in, and MYSQL_DATABASE names no database" >&2; exit 1; }',
@@ -185,7 +200,8 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
     load: [
       ...mysqlPrograms,
       mysqlScratch,
-      // Read the password that the MariaDB image's health check uses, to reapply it after the dump overwrites it.
+      // Read the password that the health check of the MariaDB image uses. Loading the dump overwrites this
+      // password, so it must be set again afterward.
       `check=$(sed -n 's/^password=//p' "$SWARMDECK_FOLDER/.my-healthcheck.cnf" 2>/dev/null)`,
       `"$client" -uroot -e "SET GLOBAL max_allowed_packet = ${MAX_PACKET_BYTES}" || exit`,
       '{',

@@ -1,5 +1,5 @@
-// The demo's backups are small and its passphrase is public, so they need neither a worker thread nor a slow key
-// derivation. Both would delay the demo's Backups page by many seconds.
+// Encrypts the demo's backups without a worker thread or slow key derivation, which would delay the Backups
+// page by many seconds. Neither is needed, because the backups are small and the passphrase is public.
 import { buffer } from 'node:stream/consumers'
 
 /** Too short to be accepted for a real destination. */

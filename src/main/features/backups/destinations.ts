@@ -25,11 +25,17 @@ interface DestinationsDeps {
   readonly openHost: OpenHost
   readonly homeDir: string
   readonly fetch: typeof fetch
-  /** Replaces the stored passphrases in the demo, whose destination can have the same name as a real destination. */
+  /**
+   * The demo uses this passphrase instead of a stored passphrase. Otherwise it could get the passphrase of a
+   * real destination with the same name.
+   */
   readonly fixedPassphrase?: string | undefined
 }
 
-/** Distinguishes the backup folder from the empty mount point of an unmounted disk. */
+/**
+ * This file marks a backup folder. Without it, the folder could be just the empty mount point of an
+ * unmounted disk.
+ */
 export const MARKER_FILE = '.swarmdeck'
 const MARKER_TEXT = 'Backups by Swarmdeck. Without this file, their disk counts as not mounted.\n'
 
@@ -67,13 +73,14 @@ export class Destinations {
     return place
   }
 
-  /** Encrypts new backups and decrypts existing ones. Null if no passphrase is stored. */
+  /** Returns the passphrase for the destination's backups, or null if none is stored. */
   passphrase(name: string): string | null {
     return this.#deps.fixedPassphrase ?? this.#deps.secrets.get(owners.destinationPassphrase(name))
   }
 
   /**
-   * Tests the destination first by writing, reading and removing a small file. Omitted secrets are unchanged.
+   * Tests the destination and saves it. The test writes, reads and removes a small file. Secrets that the
+   * draft omits keep their stored values.
    * Errors: `input.invalid` with the invalid field, `object.name`, `ssh.*`.
    */
   async save(draft: DestinationDraft, isNew: boolean, signal: AbortSignal): Promise<BackupDestination> {

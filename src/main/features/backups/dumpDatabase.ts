@@ -55,7 +55,10 @@ export interface DumpProcess {
   readonly stop: () => Promise<unknown>
 }
 
-/** Calls `stop` unless the process exits on its own, because Docker leaves it running when its client disconnects. */
+/**
+ * Calls `stop` if the dump process has not exited on its own. Docker would otherwise leave the process
+ * running after the client disconnects.
+ */
 export async function* superviseDump(
   { name, stallTimeoutMs, start, stop }: DumpProcess,
   signal: AbortSignal,

@@ -24,7 +24,10 @@ export class EmptinessCheck {
     }
   }
 
-  /** Cannot detect empty MySQL or MongoDB dumps, which still contain system data. Only a restore test detects them. */
+  /**
+   * Returns false for MySQL and MongoDB dumps, because even an empty database contains system data. Only a
+   * restore test can detect that they are empty.
+   */
   isEmpty(plainBytes: number): boolean {
     if (plainBytes === 0) return true
     if (plainBytes > MAX_INSPECTED_BYTES) return false

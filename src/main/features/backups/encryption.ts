@@ -37,7 +37,8 @@ export async function* cryptStream(
   const monitor = new StreamMonitor()
   const chunks = monitor.tap(data)
   const copyChunks = async function* (): AsyncGenerator<Uint8Array> {
-    // Copy out chunks that are views of a larger buffer, because sending a view to the worker copies the whole buffer.
+    // If a chunk is a view of a larger buffer, copy it to its own buffer. Sending the view to the worker would
+    // copy the whole underlying buffer.
     for await (const chunk of chunks)
       yield chunk.length === chunk.buffer.byteLength ? chunk : new Uint8Array(chunk)
   }

@@ -40,7 +40,10 @@ export function findData(state: SwarmObjects, volumes: readonly Volume[]): Clust
   return [...databases.toSorted(byName), ...files.toSorted(byName)]
 }
 
-/** Anonymous volumes are skipped because each new task gets a fresh one, unless a service mounts the volume by name. */
+/**
+ * Backups skip anonymous volumes, because each new task gets a fresh volume. A volume does not count as
+ * anonymous if a service mounts it by name.
+ */
 const isAnonymous = ({ anonymous, services }: Volume): boolean => anonymous && services.length === 0
 
 const byName = (a: ClusterData, b: ClusterData): number =>
@@ -80,7 +83,10 @@ export const isRunningOn = ({ users }: NodeVolume): boolean =>
 
 export const shareAt = ({ driver, options }: NodeVolume): string | null => shareOf(driver, options)
 
-/** Excludes the volume instances that a database dump already covers. Same-named volumes in use on other nodes remain. */
+/**
+ * Removes the nodes on which a database dump already covers this volume. Other nodes that use a volume with
+ * the same name are kept.
+ */
 function withoutDumped(volume: Volume, state: SwarmObjects): Volume {
   const databases = servicesOf(volume, state).filter(({ database }) => database?.dumpedVolume === volume.name)
   if (databases.length === 0) return volume
@@ -129,7 +135,10 @@ function isFirstOfShare(volume: NodeVolume, index: number, all: readonly NodeVol
   return share === null || all.findIndex((each) => shareAt(each) === share) === index
 }
 
-/** Prefers the hostname, so that rules survive a rebuild of the node. Uses the id if the hostname is not unique. */
+/**
+ * Identifies a node by hostname, so that backup rules keep working after the node is rebuilt. Uses the node
+ * ID if the hostname is not unique.
+ */
 const getNodeReference = ({ nodeId, hostname }: NodeVolume, nodes: SwarmObjects['nodes']): string =>
   [...nodes.values()].filter((node) => node.hostname === hostname).length === 1 ? hostname : nodeId
 
@@ -142,7 +151,10 @@ const UNSUPPORTED_KINDS: Readonly<Record<string, UnsupportedMount['kind']>> = {
   cluster: 'cluster',
 }
 
-/** Sorted by service and path. Anonymous volumes that only the image declares are found through running containers. */
+/**
+ * Lists the mounts that cannot be backed up, sorted by service and path. Anonymous volumes that an image
+ * declares are not in the service spec, so they are found through running containers.
+ */
 export function findUnsupported(
   { services }: SwarmObjects,
   volumes: readonly Volume[],

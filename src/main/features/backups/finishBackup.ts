@@ -1,5 +1,5 @@
-// Runs after each new backup: a restore test if one is due, then retention. This order ensures that a backup
-// that fails its test never replaces an older one.
+// After each new backup, runs a restore test if one is due, and then applies the retention policy. The test
+// comes first, so that a backup that fails it never replaces an older backup.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
@@ -11,7 +11,11 @@ import { runTest, planTest } from './testBackup.ts'
 import type { BackupTools } from './backupTools.ts'
 
 const DEFAULT_TEST_EVERY_DAYS = 7
-/** A restore test finishes later than its backup starts. Without this margin, a weekly test would slip by a day. */
+/**
+ * A restore test becomes due this much earlier. The last test finished after its backup started, so slightly
+ * less than a week has passed at the same time next week. Without the margin, a weekly test would slip by a
+ * day.
+ */
 const TEST_MARGIN_MS = DAY_MS / 4
 
 /** After a failed test, every new backup is tested until one passes. */

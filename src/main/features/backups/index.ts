@@ -31,7 +31,10 @@ export { withTransferProgress } from './transferProgress.ts'
 /** The only destination of the demo: a temporary folder. */
 export const DEMO_DESTINATION = 'Demo disk'
 
-/** The demo has its own catalog in memory. It cannot use the user's destinations, and other clusters never see its backups. */
+/**
+ * The demo cluster has a separate backup catalog in memory. The demo cannot use the user's destinations, and
+ * other clusters never see the demo's backups.
+ */
 export function createBackupsFeature(core: Core, featureDeps: BackupsFeatureDeps) {
   const { deps, store, clusters } = core
   // If background jobs are disabled, as in tests, the demo is treated as an ordinary cluster.

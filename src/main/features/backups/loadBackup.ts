@@ -1,4 +1,5 @@
-// Loads a backup on a node: into a volume or, for a test, into a container that is then removed.
+// Loads a backup on a node. A restore loads it into a volume. A restore test loads it into a temporary
+// container.
 import { extract } from 'tar-stream'
 import { z } from 'zod'
 import { backupLabel, databaseStorage } from '../../../shared/databases/databaseStorage.ts'
@@ -36,7 +37,7 @@ export interface ExpectedFile {
 
 export interface LoadTarget {
   readonly volume: string
-  /** An existing folder in the volume. Files are then unpacked into its subfolder `volume`. */
+  /** An existing folder in the target volume. If set, the files are unpacked into `<folder>/volume`. */
   readonly folder: string | null
   /** The data layout of the database service. If null, the image's default is used. */
   readonly database: DatabaseStorage | null

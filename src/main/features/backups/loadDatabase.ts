@@ -1,5 +1,5 @@
-// Loads a dump into a new database server in a temporary container without a network, either to test a backup
-// or to fill a volume.
+// Loads a dump into a new database server, either to test a backup or to restore it into a volume. The
+// server runs in a temporary container without a network.
 import { z } from 'zod'
 import {
   commandWords,
@@ -58,8 +58,9 @@ const CHECK_MARKER =
   '[ -e "$SWARMDECK_FOLDER/$SWARMDECK_MARKER" ] || { echo "swarmdeck: no data files" >&2; exit 1; }'
 
 /**
- * Errors: `host.commandFailed`, `operation.failed` if the node is the cause, `engine.conflict` if the data would
- * not end up in the volume, `image.unresolved`, and any error from `dump.data`.
+ * Throws `operation.failed` if a problem on the node causes the failure. Throws `engine.conflict` if the
+ * server would store the data outside the volume. Can also throw `host.commandFailed`, `image.unresolved`
+ * and any error from `dump.data`.
  * @returns a summary of the loaded data, such as `3 databases, 42 tables`
  */
 export async function loadDatabase(
@@ -170,9 +171,11 @@ export function serverSettings({ kind, volume, env, args }: NewServer): {
       return options.length === 0 ? [] : [`${name}=${options.join(' ')}`]
     }),
   ]
-  // Arguments with paths or variables refer to things that do not exist in the new container.
+  // Do not copy all arguments if any of them contains a path or a variable. Those paths and variables do not
+  // exist in the temporary container.
   const Cmd = inheritsArgs && !args.some((each) => /[/$]/.test(each)) ? args : pickOptions(words)
-  // The Redis entrypoint gives the server's user ownership of the working directory only.
+  // Use the Redis data folder as the working directory. The image's entrypoint makes the Redis user the owner
+  // of that directory only.
   const folder = kind === 'redis' ? optionValue(Cmd, '--dir') : null
   return {
     Env,
@@ -229,8 +232,9 @@ async function waitUntilReady(
 }
 
 /**
- * The first line of a PostgreSQL dump names its superuser. The new server is initialized with that user, so its
- * CREATE ROLE statement is removed. Roles come before all data in the dump.
+ * Reads the superuser's name from the first line of a PostgreSQL dump. Removes the CREATE ROLE statement for
+ * that user, because the new server already has the user. All role statements come before the data in the
+ * dump.
  */
 export async function preparePostgresDump(
   dump: AsyncIterable<Uint8Array>,

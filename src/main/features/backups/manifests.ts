@@ -6,7 +6,10 @@ import { isContentPath } from './definitions/definitionPaths.ts'
 import { cryptStream } from './encryption.ts'
 import type { BackupStorage } from './storage/storage.ts'
 
-/** File name without extension: a timestamp plus unique suffixes, which legacy backups may lack. */
+/**
+ * Matches a backup's file name without the extension. The name is a timestamp followed by suffixes that make
+ * it unique. Backups from earlier releases may have no suffix.
+ */
 const STEM = String.raw`\d{4}-\d{2}-\d{2}T\d{6}Z(?:-[a-z0-9]+){0,2}`
 const MANIFEST_PATH = new RegExp(String.raw`^[^/]+/[^/]+/${STEM}\.json$`)
 const DATA_NAME = new RegExp(String.raw`^${STEM}\.(?:tar|sql|archive|rdb)\.zst(?:\.age)?$`)
@@ -67,14 +70,20 @@ const FAILURE_DETAILS: Partial<Record<ErrorCode, string>> = {
   'host.commandFailed': LOAD_FAILED,
 }
 
-/** Null if the error is not the backup's fault, such as a lost connection, a wrong passphrase or a missing image. */
+/**
+ * Converts an error to a failed test result. Returns null if the backup did not cause the error. Examples
+ * are a lost connection, a wrong passphrase and a missing image.
+ */
 export function toFailedTest(error: unknown, at: string): RestoreTest | null {
   if (!(error instanceof AppError)) return null
   const detail = FAILURE_DETAILS[error.code]
   return detail === undefined ? null : { at, passed: false, detail, code: error.code }
 }
 
-/** Sanitizes test results from older versions: removes raw error text and drops wrong-passphrase failures. */
+/**
+ * Cleans up test results that earlier releases stored. Removes raw error text, and discards failures that
+ * were caused by a wrong passphrase.
+ */
 export function redactTest(manifest: BackupManifest): BackupManifest {
   const { tested, ...untested } = manifest
   if (tested === undefined || tested.passed || tested.code !== undefined) return manifest
@@ -88,7 +97,10 @@ export const isEmptySummary = (summary: string): boolean =>
 
 export const isWrongPassphrase = (cause: unknown): boolean => String(cause).includes('no identity matched')
 
-/** True if the passphrase decrypts an existing backup, or if there is no readable encrypted backup to try it on. */
+/**
+ * Returns true if the passphrase decrypts an existing backup. Also returns true if no encrypted backup is
+ * available to test it with.
+ */
 export async function canDecryptExistingBackups(
   storage: BackupStorage,
   passphrase: string,

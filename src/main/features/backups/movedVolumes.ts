@@ -1,4 +1,5 @@
-// After a service has moved, its earlier backups belong to the new volume. The manifests in the destination stay unchanged.
+// When a service's data moves to a new volume, its earlier backups are listed under the new volume. The
+// manifests at the backup destination are not modified.
 import { z } from 'zod'
 import type { BackupManifest } from '../../../shared/model/backup.ts'
 import { dataIdOf, dataIdOfBackup, isLegacy } from './backupIdentity.ts'
@@ -17,7 +18,8 @@ const dataIdAt = ({ volume, reference }: RecordedMove['source']): string =>
   dataIdOf({ source: { kind: 'volume', volume, node: reference }, name: volume })
 
 /**
- * Also changes the name and node, because rules find backups by name, and the old node may be removed.
+ * Assigns a backup to the volume that its data has moved to. The name changes too, because rules find
+ * backups by name. The node also changes, because the old node may be removed.
  * @param moves oldest first
  */
 export const applyMoves = (

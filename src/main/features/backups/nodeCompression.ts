@@ -1,4 +1,5 @@
-// Compresses data on the node before it crosses the SSH connection, by piping the node's own Docker CLI into zstd or gzip.
+// Compresses data on the node before it is sent over SSH. The output of the node's Docker CLI is piped into
+// zstd or gzip.
 import { AppError } from '../../../shared/errors.ts'
 import { shellLine, shellQuote } from '../../../shared/text/shellQuote.ts'
 import { execStream } from '../../core/docker/containerExec.ts'

@@ -137,7 +137,10 @@ function describeInterruptions(
 const dataIdsOf = (items: readonly BackupItem[]): string[] =>
   items.flatMap((item) => (item.kind === 'missing' ? [] : dataIdOf(item.data)))
 
-/** `context.tools.backups` must be scoped to the automation rule being previewed. Rethrows errors from the destination. */
+/**
+ * Previews the retention policy of an automation rule. `context.tools.backups` must be scoped to that rule.
+ * Errors from the backup destination are rethrown.
+ */
 export async function previewRetention(
   action: BackupAction,
   context: ActionContext<BackupTools>,
@@ -158,7 +161,10 @@ export async function previewRetention(
       )
 }
 
-/** Reports whether the destination responds, the size of the previous backups, and the backups to be deleted. */
+/**
+ * Describes the destination for the preview. Reports whether it responds, how large the previous backups
+ * are, and which backups will be deleted.
+ */
 async function describeDestination(
   items: readonly BackupItem[],
   action: BackupAction,

@@ -1,4 +1,5 @@
-// Sends signals to a real Swarmdeck server while a backup has stopped a service and paused a container.
+// Sends signals to a real Swarmdeck server during a backup. At that point, the backup has stopped a service
+// and paused a container.
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'

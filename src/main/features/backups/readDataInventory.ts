@@ -77,7 +77,8 @@ export async function readPlan(
   signal.throwIfAborted()
   const plan = planBackup(inventory, action)
   if (!plan.items.some((item) => item.kind === 'volume' && item.isUnused)) return plan
-  // Use previous backups to find which service used each unused volume. Destination errors surface later, on write.
+  // Earlier backups show which service an unused volume belonged to. Ignore destination errors here, because
+  // writing the backup reports them later.
   const earlier = await tools.copies.listOwn(action.destination, signal).catch(() => [])
   return planBackup(inventory, action, earlier)
 }

@@ -1,4 +1,5 @@
-// Restores on a real swarm, verified by the rows and files that the running service sees.
+// Tests restores on a real swarm. Each restore is verified by reading rows or files through the running
+// service.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -239,7 +240,8 @@ describe.skipIf(!hasLab)('restores, on the lab', { timeout: 900_000 }, () => {
     await addDestination(setup)
     await setup.close()
 
-    // This container looks like a running backup, so the restore waits for it before replacing the data.
+    // Swarmdeck mistakes this container for a running backup. The restore therefore waits for the container
+    // before replacing the data.
     const blocker = 'swarmdeck-backup-rs-blocker'
     const image = dockerOn(2, 'inspect', '-f', '{{.Image}}', containerOf(2, 'rs-crash'))
     dockerOn(2, 'create', '--name', blocker, '--volume', 'rs-crash:/data', image)

@@ -69,7 +69,8 @@ volumes:
     expect(items.filter(({ verb }) => verb !== 'leave')).toEqual([])
   }
 
-  // The file does not declare mounts that were added by hand. That must not prevent a restore.
+  // The stack file does not declare mounts that were added manually. The restore must still work for those
+  // mounts.
   for (const name of ['first', 'second'])
     await done({ kind: 'volume.mount', service: 'notes_app', name, target: `/${name}`, stackFile: false })
   await done({

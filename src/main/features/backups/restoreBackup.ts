@@ -63,7 +63,10 @@ const SWAP_TIMEOUT_MS = { local: 60_000, share: 60 * 60_000 }
 const CHECK_TIMEOUT_MS = 30_000
 const FALLBACK_IMAGE = 'busybox:stable'
 
-/** Nothing is changed before the first step. Errors: `data.atRisk`, and see `planRestore`. */
+/**
+ * Changes nothing until the operation's first step runs. Throws `data.atRisk` and any error from
+ * `planRestore`.
+ */
 export async function restoreBackup(
   action: RestoreAction,
   context: ActionContext<BackupTools>,
@@ -305,7 +308,10 @@ export class Restore {
     return null
   }
 
-  /** Finds an image with a shell. Pulls an image only if the restore or a moved service needs that image anyway. */
+  /**
+   * Finds an image that contains a shell. An image is pulled only if it is needed anyway, either by the
+   * restore or by a service that moves to this node.
+   */
   async #findImage(engine: Engine, signal: AbortSignal): Promise<string | null> {
     const { backup, server, users } = this.#plan
     const needed = server?.image ?? users[0]?.image
@@ -347,7 +353,7 @@ export class Restore {
       !(await this.#createVolume(host, before, AbortSignal.timeout(SWAP_TIMEOUT_MS.local)))
     )
       throw new AppError('engine.conflict', `Another restore of ${volume} started at the same time.`)
-    // Set these fields first, because reporting progress also saves the state that is used after a crash.
+    // Set these fields before reporting progress. Each progress report also saves the state for crash recovery.
     this.#mayBeMixed = share !== null
     this.#phase = 'swapping'
     yield { detail: `Replacing the data of ${volume}` }
@@ -390,7 +396,10 @@ export class Restore {
     }
   }
 
-  /** Whether the swap script has exited and left no swap half done. False if that cannot be determined. */
+  /**
+   * Returns true if the swap script has exited without leaving a mix of old and restored files. Returns false
+   * if that cannot be determined.
+   */
   async #isShareIntact(host: Host, staging: Staging): Promise<boolean> {
     const signal = AbortSignal.timeout(CHECK_TIMEOUT_MS)
     try {
@@ -452,8 +461,8 @@ async function waitUntilUnused(host: Host, volume: string, signal: AbortSignal):
     const engine = await host.engine(signal)
     const names: string[] = []
     for (const holder of await listVolumeContainers(engine, volume, signal)) {
-      // Also count task containers that are about to start, and backup containers, which read the volume without
-      // ever starting.
+      // Some containers use the volume even though they are not running. A task container may be about to start. A
+      // backup container is never started, but the volume is read through it.
       if (
         holder.running &&
         (holder.task || isScratch(holder) || (await hasStarted(engine, holder.id, signal)))

@@ -54,7 +54,10 @@ export interface RestorePlan {
   readonly isInPlace: boolean
   /** Set if the target is a share. Unless the restore is in place, the share must be empty. */
   readonly share: { readonly address: string; readonly volume: DriverConfig } | null
-  /** The temporary database server that the dump is loaded into. Null for a backup of files. */
+  /**
+   * The temporary database server that the dump is loaded into. Null if the backup contains files instead of a
+   * database dump.
+   */
   readonly server: Omit<NewServer, 'volume'> | null
   /** Where the database's service keeps its data. Null if the service is gone. */
   readonly database: DatabaseStorage | null
@@ -128,7 +131,7 @@ async function findDumpVolume(
   })
 }
 
-/** The services that mount any of the volumes, and the folders that they read from them. */
+/** Finds the services that mount any of the volumes, and the folders that each service uses in those volumes. */
 function findUsers(
   volumes: readonly string[],
   { state, mounts }: Context,
@@ -219,7 +222,10 @@ async function planInPlace(backup: StoredBackup, from: string | AppError, contex
   return { ...common, users, uses: all.uses, share: null, mounted: [{ nodeId: node.id, volume: from }] }
 }
 
-/** Services can mount a share, or a folder in it, under any volume name and on any node. */
+/**
+ * Plans a restore to a network share. Any service on any node may mount the share or one of its subfolders,
+ * even under a different volume name.
+ */
 async function planShare(
   name: string,
   { driver, options }: VolumeInstance,
@@ -357,7 +363,10 @@ const container = z.object({
   User: z.string().nullish(),
 })
 
-/** Configures the temporary database server from the service's settings, or the backup's image if the service is gone. */
+/**
+ * Configures the temporary database server from the service's settings. If the service no longer exists,
+ * uses the image that is recorded in the backup.
+ */
 export async function serverOf(
   backup: StoredBackup,
   kind: DatabaseKind,
@@ -401,7 +410,10 @@ export const moveOf = (
 
 const mountSources = z.object({ Mounts: list(z.looseObject({ Source: z.string().nullish() })) })
 
-/** Returns the spec changes of the moving services, without the restored mount, to check their other volumes for data loss. */
+/**
+ * Returns the spec changes for the services that the restore moves. The restored mount is omitted, so that
+ * only their other volumes are checked for data loss.
+ */
 export async function otherVolumeChanges(
   plan: RestorePlan,
   state: ClusterState,
@@ -425,7 +437,10 @@ export async function otherVolumeChanges(
   )
 }
 
-/** Drops constraints that the node does not satisfy. Adds a pin to the node if other nodes would still match. */
+/**
+ * Returns placement constraints that select only this node. Constraints that exclude the node are dropped. A
+ * constraint for the node is added if other nodes would still match.
+ */
 export function pinConstraints(
   { id, hostname }: SwarmNode,
   constraints: readonly string[],

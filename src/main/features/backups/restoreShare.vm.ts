@@ -1,4 +1,5 @@
-// A share that two services mount under different volume names is restored in place on a real NFS server.
+// Tests an in-place restore of a share on a real NFS server. Two services mount the share under different
+// volume names.
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

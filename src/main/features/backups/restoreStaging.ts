@@ -1,4 +1,5 @@
-// The temporary volume that a restore loads into. Its labels describe the restore, so that the next start can clean up after a crash.
+// Manages the temporary staging volume that a backup is loaded into during a restore. The volume's labels
+// describe the restore. After a crash, Swarmdeck uses them to clean up at its next start.
 import { randomBytes } from 'node:crypto'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
@@ -22,7 +23,10 @@ export const stagingLabel = 'swarmdeck.restore-staging'
 const stagingRecord = z.object({
   staging: z.string(),
   target: z.string(),
-  /** The volume, or folder in the share, that the replaced data is moved to. Null if the target is a new volume. */
+  /**
+   * The volume that receives the replaced data. For a network share, this is a folder in the share. Null if
+   * the restore creates a new volume.
+   */
   before: z.string().nullable(),
   isShare: z.boolean(),
   /** The image that runs the scripts. */
@@ -93,7 +97,10 @@ const mixedShareError = ({ staging, target, before }: Staging): AppError =>
 
 const volumeList = z.object({ Volumes: list(z.object({ Name: z.string(), Labels: labelMap })) })
 
-/** Removes staging volumes that no running restore uses. Continues past failures, then throws the first error. */
+/**
+ * Removes staging volumes that no running restore uses. If a removal fails, the remaining volumes are still
+ * removed, and the first error is thrown at the end.
+ */
 export async function removeAbandonedStaging(
   host: Host,
   logins: RegistryAuthProvider,

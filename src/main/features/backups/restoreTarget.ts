@@ -32,7 +32,8 @@ export function findCurrentVolume(
       : recorded.some((each) => each.service === mount.name && each.target === mount.target),
   )
   const [firstMatch, ...others] = new Set(matches.map(({ source }) => source))
-  // Older manifests lack mount targets, so accept a replacement only if its name is derived from the original name.
+  // Older manifests do not record mount paths. Accept another volume as the replacement only if its name is
+  // derived from the original volume name.
   const stem = original.replace(/-\d+$/, '')
   const isSuccessor = recorded !== undefined || firstMatch?.startsWith(`${stem}-`) === true
   if (firstMatch !== undefined && others.length === 0 && isSuccessor) return firstMatch

@@ -10,7 +10,10 @@ import type { StoredBackup } from './backupTypes.ts'
 import { isLegacy } from './backupIdentity.ts'
 
 export const DAY_MS = 24 * 60 * 60_000
-/** A size drop is reported if a backup falls below this fraction of the previous size and shrinks by `MIN_DROP_BYTES` or more. */
+/**
+ * A size drop is reported if a backup is smaller than this fraction of the previous backup. The difference
+ * must also be at least `MIN_DROP_BYTES`.
+ */
 const DROP_RATIO = 0.5
 const MIN_DROP_BYTES = 4096
 
@@ -34,8 +37,8 @@ const acceptedAt = (series: Series): string | undefined =>
     .at(-1)
 
 /**
- * Returns the size drops that the user has not accepted, newest first. Later growth does not clear a drop, because
- * data may still be missing.
+ * Finds the points at which the backups became much smaller, newest first. Drops that the user has accepted
+ * are omitted. A drop is still reported if later backups grow again, because data may still be missing.
  */
 export function findSizeDrops(series: Series): SizeDrop[] {
   const since = acceptedAt(series)
@@ -53,7 +56,10 @@ export function findSizeDrops(series: Series): SizeDrop[] {
   return drops
 }
 
-/** Protects the last backup before each size drop. If that backup is unusable, also protects the last usable one. */
+/**
+ * Returns the backups that retention must not delete. The last backup before each size drop is protected. If
+ * that backup is unusable, the last usable backup is protected too.
+ */
 export const findProtectedBackups = (series: Series): Set<StoredBackup> =>
   new Set(
     findSizeDrops(series).flatMap(({ full }) =>

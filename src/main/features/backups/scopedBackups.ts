@@ -1,5 +1,5 @@
-// One caller's view of the stored backups. It tags new backups with the swarm and the rule, and restricts
-// cluster-scoped tokens to this swarm's backups.
+// Provides access to the stored backups for one caller. New backups are tagged with the swarm and the
+// automation rule. An access token that is limited to this cluster can access only this swarm's backups.
 import type { Caller } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { retentionPolicy, type RetentionPolicy } from '../../../shared/model/backup.ts'
@@ -78,7 +78,8 @@ export function createScopedBackups(
       return [...new Set(dataIds)].flatMap((dataId) => {
         const series = byData.get(dataId) ?? []
         if (series[0] === undefined) return []
-        // Assume that the next backup is healthy and the same size, which is the case that deletes the most backups.
+        // Assume that the next backup is healthy and has the same size as the newest backup. Retention deletes the
+        // most backups in that case.
         const { tested: _, fileProblem: __, empty: ___, ...newest } = series[0]
         const next = { ...newest, dataId, ruleId, createdAt: now().toISOString() }
         return findExpiredBackups([next, ...series], ruleId, keep, now())
@@ -87,7 +88,8 @@ export function createScopedBackups(
     prune: async (added, requested, signal) => {
       const keep = effectiveKeep(requested)
       if (keep === undefined) return []
-      // Backups of the same data can be in several folders if the connection or a network share's volume was renamed.
+      // Backups of the same data can be in several folders. This happens after renaming the connection or the
+      // volume of a network share.
       const folders = [added, ...sameData(store.listCached(), added)].map(({ path }) => folderOf(path))
       const series = sameData(await store.listFolders(added.destination, folders, signal), added)
       // Never delete the backup that was just added, even if a concurrent run created a newer one.

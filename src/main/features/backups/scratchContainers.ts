@@ -1,4 +1,5 @@
-// Temporary containers of backups and restores. A label names the process that created them, so they can be removed after a crash.
+// Manages the temporary containers of backups and restores. A label on each container identifies the
+// Swarmdeck process that created it. This allows cleanup after a crash.
 import { randomBytes } from 'node:crypto'
 import { hostname } from 'node:os'
 import { z } from 'zod'
@@ -39,7 +40,10 @@ export function isAbandoned(labels: Readonly<Record<string, string>>, createdAt:
   return hasInstanceExited({ program: program.join(' '), at: createdAt }, currentProcess, isAlive)
 }
 
-/** Removes the containers of processes that are gone, and unpauses the containers that those processes had paused. */
+/**
+ * Cleans up after Swarmdeck processes that have exited. Removes their temporary containers, and unpauses any
+ * containers that they left paused.
+ */
 export async function cleanUpScratch(engine: Engine, signal: AbortSignal): Promise<void> {
   const about = 'leftover backup containers'
   const query = { all: true, filters: { label: [scratchLabel] } }
@@ -63,7 +67,8 @@ const setPauseState = async (engine: Engine, id: string, verb: 'pause' | 'unpaus
   try {
     await engineRequest(engine, request, signal)
   } catch (error) {
-    // Ignore errors that mean the container is already in the requested state (after a retry) or has exited.
+    // Ignore the error if the container has exited. Also ignore it if the container is already in the requested
+    // state, which can happen after a retry.
     const isDone =
       error instanceof AppError && /is (?:already|not) paused|is not running/i.test(error.message)
     if (!isDone && !(error instanceof AppError && error.code === 'engine.notFound')) throw error

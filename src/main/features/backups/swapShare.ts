@@ -4,12 +4,18 @@ import { runScript, type ScriptJob, type ScriptResult, type SwapNames } from './
 
 export const SHARE_STAGING_PREFIX = '.swarmdeck-restoring-'
 export const SHARE_BEFORE_PREFIX = '.swarmdeck-before-'
-/** Exit status if the share is left with a mix of old and restored files. In that case, nothing may be deleted. */
+/**
+ * The script exits with this status if the share contains a mix of old and restored files. The caller must
+ * then not delete any files.
+ */
 export const EXIT_SWAP_INCOMPLETE = 81
 export const EXIT_SHARE_HAS_FILES = 82
 export const EXIT_SHARE_UNREADABLE = 83
 
-/** Top-level entries that belong to Swarmdeck or to the file server. They are neither moved away nor restored. */
+/**
+ * Name prefixes of top-level entries that belong to Swarmdeck or the file server. A restore does not move or
+ * overwrite these entries.
+ */
 const RESERVED_PREFIXES = [SHARE_STAGING_PREFIX, SHARE_BEFORE_PREFIX]
 const RESERVED_NAMES = ['lost+found', '.snapshot', '.zfs', '#snapshot', '#recycle', '@eaDir']
 
@@ -88,7 +94,7 @@ export function runShareScript(
     Target,
     VolumeOptions: { NoCopy: true },
   })
-  // While the staging volume is mounted, another Swarmdeck process cannot remove it as a leftover.
+  // Also mount the staging volume, so that another Swarmdeck process cannot remove it as a leftover.
   const mounts = [mount(target, '/share'), mount(staging, '/staging')]
   const command = [shareScripts[script], '/share', shareStagingFolder(staging), before ?? ''] as const
   return runScript(job, command, mounts, signal)

@@ -1,5 +1,6 @@
-// Swaps a staged backup into a local volume by renaming Docker's data folders, which is instant and needs no extra space.
-// The old data moves directly to a separate volume, so the staging volume is always safe to remove.
+// Replaces the data of a local volume with a staged backup by renaming Docker's data folders. Renaming is
+// instant and needs no extra space. The old data moves directly to a third volume, so the staging volume is
+// always safe to remove.
 import { dirname } from 'node:path/posix'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
@@ -12,7 +13,10 @@ import { runContainer } from '../../core/containers/runContainer.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { scratchLabels, uninterruptibleLabel } from './scratchContainers.ts'
 
-/** Exit status of the `repair` script if the swap never started, so the volume for the old data is still empty. */
+/**
+ * The `repair` script exits with this status if the swap never started. The volume that would receive the
+ * old data is then still empty.
+ */
 export const EXIT_SWAP_NOT_STARTED = 80
 
 const START = 'cd "$1" || exit 1; staged=$2/_data target=$3/_data before=${4:+$4/_data}'
@@ -103,7 +107,8 @@ export async function runScript(
     HostConfig: {
       NetworkMode: 'none',
       LogConfig: { Type: 'json-file' },
-      // The script needs the daemon's view of the files, even with user namespace remapping or SELinux labels.
+      // The script must see the files exactly as the Docker daemon does, even if user namespace remapping or
+      // SELinux is enabled.
       UsernsMode: 'host',
       SecurityOpt: ['label=disable'],
       Mounts: mounts,

@@ -1,4 +1,5 @@
-// A restore succeeds only if the volume holds the backup's data and the running services read their data from that volume.
+// Verifies a restore. The volume must contain the backup's data, and the running services must read their
+// data from that volume.
 import { z } from 'zod'
 import { findContainingMount } from '../../../shared/databases/databaseStorage.ts'
 import { AppError } from '../../../shared/errors.ts'

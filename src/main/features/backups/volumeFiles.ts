@@ -95,8 +95,8 @@ export async function* readArchive(
   let hasOutput = false
   if (compressor !== null) {
     const command = `docker cp ${shellQuote(`${helperId}:/${ARCHIVE_ROOT}`)} -`
-    // Batching holds back the empty frame that the compressor writes if the Docker CLI fails immediately, so that
-    // failure yields no output.
+    // If the Docker CLI fails immediately, the compressor still writes an empty frame. Batching buffers that
+    // frame, so the error is thrown before any output is yielded.
     const packed = batchChunks(compressOnNode(compressor, command, signal))
     try {
       for await (const chunk of compressor.format === 'zstd'

@@ -1,5 +1,5 @@
-// Turns autolock on or off and rotates the unlock key. Operations never contain the key, which is requested
-// separately by users who may see it.
+// Turns autolock on or off and rotates the unlock key. The operation's result never contains the key.
+// Authorized users fetch the key with a separate request.
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -106,7 +106,8 @@ async function releaseKey(
   const reason = await findReasonToKeepKey(engine, signal)
   if (reason !== null)
     return unlockKeys.current(swarmId) === null ? null : `The unlock key remains saved: ${reason}`
-  // Delete the key even if this process cannot decrypt it, as when browser mode finds a key saved by the desktop app.
+  // Delete the saved key even if this process cannot decrypt it. For example, the web server cannot decrypt a
+  // key that the desktop app saved.
   await unlockKeys.retire(swarmId)
   return null
 }

@@ -1,4 +1,5 @@
-// Allows one backup per swarm at a time across all connections, because stopping two managers could lose quorum.
+// Allows only one Raft backup per swarm at a time, even across connections. Each backup stops a manager, and
+// stopping two managers could break quorum.
 import { AppError } from '../../../shared/errors.ts'
 
 /** The name of the manager being backed up, by swarm ID. */

@@ -245,8 +245,9 @@ export function backupSteps(
 const PROBE_TIMEOUT_MS = 10_000
 
 /**
- * Swarm lists a stopped manager as reachable for about 30 s, so this queries each one directly and marks it
- * unreachable if it is down or not participating. A manager that cannot be queried keeps its listed status.
+ * Queries each manager directly, because Swarm still lists a stopped manager as reachable for about 30 s. A
+ * manager is marked as unreachable if it is down or not active in the swarm. If a manager cannot be queried,
+ * the status from the node list is used.
  */
 async function probeManagers(
   nodes: readonly SwarmNode[],

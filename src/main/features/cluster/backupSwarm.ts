@@ -30,7 +30,8 @@ export async function backUp(
   assertNoBackupRunning(swarm.ID)
   assertCanBackUp(node, quorumWithout(nodes, node.id), action.consent)
   const autolock = isAutolocked(swarm)
-  // The node restarts locked, so the key must be read first. It is held only in memory.
+  // With autolock, the manager is locked after Docker restarts, so read the unlock key first. The key is held
+  // only in memory.
   const key = autolock ? await readUnlockKey(engine, signal) : ''
   const { steps, closing, leftovers } = backupSteps(
     { node, swarmId: swarm.ID, autolock, key, consent: action.consent },

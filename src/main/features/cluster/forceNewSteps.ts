@@ -86,8 +86,8 @@ export function forceNewSteps(
     async *run(tools, signal) {
       const engine = (each: AbortSignal) => tools.engine(each)
       if (isPrepared) {
-        // Commit the job first. Once the node is the leader, Swarm encrypts the node key again, and a rollback must not
-        // restore the old key file.
+        // Commit the job first, which disables its automatic rollback. Swarm encrypts the node key again once the
+        // node is the leader. After that, a rollback must not restore the old key file.
         const committed = yield* job.commit(signal)
         if (committed.kind === 'running') {
           isPrepared = false

@@ -1,5 +1,6 @@
-// Step titles and details of a restore or forced new cluster. They are journaled and parsed after a crash,
-// possibly by a later release, so the wording of earlier releases must stay recognized.
+// Defines the step titles and details for restoring a swarm and forcing a new cluster. This text is written
+// to the journal and parsed after a crash, possibly by a later release. The parser must therefore also
+// recognize the wording of earlier releases.
 
 export const onlyManagerTitle = (name: string): string => `Make ${name} the only manager`
 
@@ -7,7 +8,10 @@ export const onlyManagerTitle = (name: string): string => `Make ${name} the only
 export const parseOnlyManagerTitle = (title: string): string | null =>
   /^Make (.+) the only manager$/.exec(title)?.[1] ?? null
 
-/** Marks that Docker was restarted outside the swarm, which allows a new cluster despite an expired certificate. */
+/**
+ * This step detail records that Docker was restarted without rejoining the swarm. In that state, a new
+ * cluster can be forced even if the node certificate has expired.
+ */
 export const outsideSwarmDetail = 'Docker is running outside the swarm; its swarm data is still on disk'
 
 /** Also accepts the wording of earlier releases. */

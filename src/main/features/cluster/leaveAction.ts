@@ -87,7 +87,8 @@ export async function runLeave(
     assertNameTyped(membership, impact, action, connection.name)
   await leaveWithTimeout(engine, action.force, membership, signal)
   const { swarmId } = membership
-  // Keep the unlock key if another connection has this swarm ID, because this swarm may be only a restored copy.
+  // Keep the unlock key if another connection has the same swarm ID. This swarm may be a restored copy, and
+  // the original swarm would still need the key.
   const isSwarmDeleted = impact.kind === 'swarm' && swarmId !== null && otherConnections(swarmId).length === 0
   if (isSwarmDeleted) await unlockKeys.retire(swarmId)
   return {

@@ -85,7 +85,8 @@ export async function* startNewCluster(
       detail: `${reason}; checking the result`,
       log: [`${reason} before Docker responded`],
     }
-    // Wait for an init in progress. Failing now would roll the state back while Docker is using it.
+    // Docker may still be processing the init request, so wait for it. Failing now would roll back the swarm
+    // state while Docker is using it.
     const isSoleManager = yield* retryTransient(
       async (each) => isOnlyManager(name, await engine(each), each),
       {
@@ -181,7 +182,10 @@ export function describeRejoinSteps(
   ]
 }
 
-/** Used if the original swarm is still running, in which case its nodes must not join the copy. */
+/**
+ * Returns the instructions for a test restore. The original swarm is still running, so its nodes must not
+ * join the restored copy.
+ */
 export const describeTestRestore = (name: string, reportedBy: string): string[] => [
   `The backed-up swarm is still running: ${reportedBy} reports a leader. Leave its nodes as they are.`,
   `${name} now runs a test copy. To delete the copy, run on that node: docker swarm leave --force`,

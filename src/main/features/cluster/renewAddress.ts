@@ -179,7 +179,8 @@ function renewSteps(
       progress.demoted = true
       const outcome = yield* changeRole(toolsFor(helper.id, tools), manager, 'worker', signal)
       if (outcome.state !== 'done') return outcome
-      // If promoted before it notices the demotion, the node would resume its old Raft membership.
+      // Wait until the node has noticed its demotion. If it were promoted earlier, it would resume its old Raft
+      // membership.
       yield { detail: `Waiting for ${name} to become a worker` }
       const deadline = Date.now() + STALL_TIMEOUT_MS
       while (!signal.aborted) {

@@ -97,7 +97,10 @@ export const isActiveManager = ({ state, manager, error }: SwarmMembership): boo
 /** Right after starting, a manager may briefly report that it is a worker. */
 const ROLE_SETTLE_MS = 10_000
 
-/** Returns a stateful check that passes once the node is an active manager, or has settled as a worker after a demotion. */
+/**
+ * Returns a check to call on each poll. It passes once the node is an active manager. If the node was
+ * demoted, it passes once the node consistently reports that it is a worker.
+ */
 export function createRejoinCheck(): (membership: SwarmMembership) => boolean {
   let workerSince: number | null = null
   return (membership) => {

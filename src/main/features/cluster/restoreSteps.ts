@@ -147,7 +147,8 @@ export function restoreSteps(
   const force: Step = {
     title: onlyManagerTitle(name),
     async *run(_, signal) {
-      // Commit first. The node may become the leader at any moment, and must not roll back if Swarmdeck then exits.
+      // Commit the job first, which disables its automatic rollback. The node may become the leader at any moment.
+      // After that, it must not roll back even if Swarmdeck exits.
       const committed = yield* job.commit(signal)
       if (committed.kind === 'running') {
         replaced = false

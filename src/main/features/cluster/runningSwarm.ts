@@ -1,6 +1,6 @@
-// Checks whether a backup's swarm is still running. If so, restoring on a spare server is a test restore.
-// Restoring on one of its managers would break the running swarm, because the other managers would keep contacting
-// that address.
+// Checks whether the swarm that a backup came from is still running. If it is, a restore on a spare server
+// counts as a test restore. A restore on one of the swarm's managers would break the swarm, because the
+// other managers would keep contacting that node.
 import { AppError } from '../../../shared/errors.ts'
 import type { Backup } from '../../../shared/model/swarm.ts'
 import type { Engine } from '../../core/docker/engine.ts'

@@ -48,7 +48,10 @@ export async function changeSettings(
 export const changedSettings = (previous: SwarmSettings, current: SwarmSettings): (keyof SwarmSettings)[] =>
   settingKeys.filter((key) => !isDeepStrictEqual(previous[key], current[key]))
 
-/** Returns null if the previous settings, set through the CLI, are outside the range that Swarmdeck accepts. */
+/**
+ * Builds the undo action. Returns null if the previous settings are outside the range that Swarmdeck
+ * accepts. Such values can be set through the Docker CLI.
+ */
 function buildUndo(previous: SwarmSettings, current: SwarmSettings): AcceptedAction['undo'] {
   const settings = validOrNull(previous)
   return settings === null ? null : { kind: 'swarm.settings', settings, from: current }

@@ -25,8 +25,10 @@ export interface SurvivingManager {
 const QUORUM_TIMEOUT_MS = 8000
 
 /**
- * Throws `swarm.none`, `swarm.notManager`, `engine.conflict` if the swarm has a leader, `input.invalid` if the
- * unlock key is missing, or `host.*` and `ssh.*` if the node cannot be inspected as root.
+ * Throws `swarm.none` or `swarm.notManager` if the node is not a swarm manager.
+ * Throws `engine.conflict` if the swarm has a leader.
+ * Throws `input.invalid` if the unlock key is missing.
+ * Throws `host.*` or `ssh.*` if the node cannot be inspected as root.
  */
 export async function readSurvivor(
   engine: Engine,
@@ -70,7 +72,8 @@ export async function readSurvivor(
   }
   const machine = await inspectDisk(engine, connectedHost, signal)
   if (state === 'error' && !manager && !machine.expired) throw notManagerError(name)
-  // A running manager can continue with an expired certificate, unless Docker must restart to decrypt the key.
+  // An expired certificate does not affect a manager that keeps running. It does matter if Docker must restart
+  // so that the node key can be decrypted.
   const outside = machine.expired && (!manager || machine.locked)
   if (!machine.locked) return { standing, machine, key: null, outside }
   const swarmId = unlockKeys.lastSwarm(connection.id)

@@ -53,9 +53,9 @@ export async function joinTokenOf(engine: Engine, role: JoinRole, signal: AbortS
 }
 
 /**
- * Returns the address that this manager advertises, or else the address of any known manager. `docker swarm
- * join-token` uses the address in the Raft state, which is stale after a restore on another server. `old`
- * describes such a stale address.
+ * Returns the address that this manager advertises, or else the address of any known manager. This differs
+ * from `docker swarm join-token`, which uses the address in the Raft state. That address is stale after a
+ * restore on another server, and is then described in the result's `old` field.
  */
 async function readJoinAddress(
   engine: Engine,
@@ -76,7 +76,7 @@ async function readJoinAddress(
   return { address: joinHostPort(nodeAddress, '2377'), old: null }
 }
 
-/** Gives a swarm-specific error, which is clearer than the one that Docker returns for the request itself. */
+/** Throws if the node is not a manager. This error is clearer than the error that Docker would return. */
 async function assertManager(engine: Engine, signal: AbortSignal): Promise<void> {
   checkManager(await requestJson(engine, { path: '/info', about: 'Docker' }, signal))
 }

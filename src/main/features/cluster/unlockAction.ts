@@ -1,5 +1,6 @@
-// Unlocks the connected manager. Docker responds only once the swarm has a leader, which may require unlocking
-// other managers first, so the node's state is polled while the request is pending.
+// Unlocks the connected manager. Docker responds to the unlock request only once the swarm has a leader.
+// That may require unlocking other managers first. Swarmdeck therefore polls the node's state while the
+// request is pending.
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -121,7 +122,10 @@ const isBusy = (error: unknown): boolean =>
   error instanceof AppError &&
   (error.code === 'link.lost' || /swarm component could not be started/i.test(getDockerMessage(error.cause)))
 
-/** The request is left open when this resolves, because a busy daemon may not have read it yet. */
+/**
+ * Sends the unlock request. The request is not aborted when this function returns, because a busy daemon may
+ * not have read it yet.
+ */
 async function requestUnlock(
   engine: Engine,
   key: string,
@@ -155,7 +159,10 @@ async function requestUnlock(
   }
 }
 
-/** Requires two consecutive readings, because Docker briefly appears unlocked while it tries a wrong key. */
+/**
+ * Waits until two consecutive polls show the node as unlocked. One poll is not enough, because Docker
+ * briefly appears unlocked while it tries a wrong key.
+ */
 async function waitUntilUnlocked(engine: Engine, signal: AbortSignal): Promise<void> {
   for (let unlockedReadings = 0; unlockedReadings < 2 && !signal.aborted;) {
     await pause(POLL_INTERVAL_MS, signal)

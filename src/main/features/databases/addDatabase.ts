@@ -76,7 +76,7 @@ function chooseNode(requested: string | undefined, { nodes }: ClusterState, tool
 }
 
 /**
- * Finds the data that a removed database of this name left behind.
+ * Finds data that was kept when an earlier database with the same name was removed.
  * Throws `input.invalid` if a service or an unrelated secret already uses the name.
  */
 async function findRetainedDatabase(
@@ -300,7 +300,8 @@ export const add = defineAction<'database.add'>({
         yield { detail: `Pulling ${withoutDigest(image)}`, log: warnings }
         const outcome = yield* waitUntilRunning(database, stepTools, signal)
         isRunning = outcome.state === 'done'
-        // The secret's labels recorded the location of the retained data. Clear them now that the service records it.
+        // While the database was removed, labels on its secret recorded where the data was kept. The new service now
+        // records that location, so clear the labels.
         if (isRunning && retained !== null)
           await labelObject(
             engine,

@@ -1,4 +1,5 @@
-// An app's access to a database: the network, the variables, and the password as a variable or a file.
+// Gives an app access to a database through a network and environment variables. The password is passed as a
+// variable or as a file.
 import { isApp } from '../../../shared/apps/appRecord.ts'
 import {
   connectionVariables,
@@ -122,8 +123,8 @@ export const attachStep = ({ app, name, record, former, password }: AttachOption
     const { desired = 0, running = 0, crashLoop = null } = tools.state().services.get(app.ID) ?? {}
     if (desired === 0 || (running > 0 && crashLoop === null))
       return yield* updateAndWait({ id: app.ID, name: record.app }, { apply }, tools, signal)
-    // The app is already failing, perhaps because it needs a second database. Apply the update twice, so that an
-    // automatic rollback keeps this database attached.
+    // The app is already failing, perhaps because it needs a second database. Docker may therefore roll this
+    // update back. Apply the update twice, so that the previous spec also has this database attached.
     await changeService(engine, app.ID, { apply }, signal)
     await changeService(engine, app.ID, { apply }, signal)
     return {

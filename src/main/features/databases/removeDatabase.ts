@@ -12,7 +12,10 @@ import { acceptWithSteps } from './databaseSteps.ts'
 import { engineOn, findDatabase, findDataNode, getCurrentData, unknownLocationError } from './findDatabase.ts'
 import { removeNetworkStep, removeSecretStep, removeServiceStep, removeVolumeStep } from './removalSteps.ts'
 
-/** Errors: `engine.notFound`. With `withData`, also `engine.conflict` if the data is not found, and connection errors. */
+/**
+ * Throws `engine.notFound` if the database does not exist. If `withData` is true, missing data causes
+ * `engine.conflict`, and connection errors can occur too.
+ */
 async function planRemoval({ service, withData }: ActionOf<'database.remove'>, context: ActionContext) {
   const found = await findDatabase(service, context)
   const data = getCurrentData(found)

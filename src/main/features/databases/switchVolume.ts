@@ -1,4 +1,5 @@
-// Switches a database to the volume and image of another of its versions, to undo or redo an upgrade.
+// Switches a database to another stored version, which has its own volume and image. This undoes or redoes
+// an upgrade.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { formatMajorVersion } from '../../../shared/databases/databaseEngines.ts'
 import type { StoredData } from '../../../shared/databases/databaseRecord.ts'

@@ -1,5 +1,6 @@
 // Upgrades a database to a new major version: stops its clients, dumps it and loads the dump into a new volume.
-// The old volume is kept. Until the new version accepts the app's credentials, any failure or cancel rolls back.
+// The old volume is kept. If the upgrade fails or is canceled before the new version accepts the app's
+// credentials, it is rolled back.
 import { z } from 'zod'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { formatMajorVersion, majorOf, findUpgradeProblem } from '../../../shared/databases/databaseEngines.ts'
@@ -62,7 +63,8 @@ async function planUpgrade(
     running.engine,
     `${name}-${majorOf(record.engine, image) ?? ''}`,
     signal,
-    // Versions are identified by their volume names, and a move leaves other versions on the previous node.
+    // Also avoid the volume names of the database's other versions, because the name identifies a version. After
+    // a move, those volumes are still on the previous node.
     record.others.map((each) => each.volume),
   )
   const [oldVersion, newVersion] = [

@@ -46,7 +46,8 @@ export function exposureHandlers(
     const { feed } = clusters.get(id)
     const state = await feed.synced(signal)
     const nodes = [...state.nodes.values()].sort((a, b) => byName(a.hostname, b.hostname))
-    // A new node or a finished firewall action changes the rules on every node, so all results are discarded.
+    // Discard all cached results when a node joins or a firewall action finishes. Both events change the
+    // firewall rules on every node.
     const changes = operations().filter(
       (each) =>
         each.connectionId === id && each.state !== 'running' && FIREWALL_ACTIONS.has(each.action.kind),
@@ -65,7 +66,7 @@ export function exposureHandlers(
     return { engine, state, nodes, checks: entry.checks }
   }
 
-  /** Opening a page must not log in to servers, so only nodes with a working connection are checked. */
+  /** Checks only the nodes that are already connected, because opening a page must not trigger SSH logins. */
   async function startDueChecks(id: string, signal: AbortSignal): Promise<void> {
     const { nodes, checks } = await openCluster(id, signal)
     if (nodes.length > MAX_AUTOMATIC_NODES || !nodes.some((node) => checks.isDue(node.id))) return

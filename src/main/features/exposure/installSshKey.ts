@@ -30,7 +30,10 @@ printf '%s %s added-by-swarmdeck\n' "$type" "$key" >>"$file"
 if command -v restorecon >/dev/null; then restorecon -F .ssh "$file" || true; fi
 `
 
-/** Prefers the private key, because the `.pub` file next to it may belong to an older key. */
+/**
+ * Derives the public key from the private key if possible. The `.pub` file next to it may belong to an older
+ * key.
+ */
 async function readKeyLine({ keyFile, passphrase }: InstallAction, homeDir: string): Promise<string> {
   const path = expandPath(keyFile, homeDir)
   const blob = await openPrivateKey(path, passphrase ?? null, 0).then(
@@ -63,7 +66,8 @@ async function installKey(
     await logIn()
     return false
   } catch (error) {
-    // After any other error, such as a missing passphrase, the installed key could not be verified.
+    // Rethrow other errors, such as a missing passphrase. They would also prevent verifying the key after it is
+    // installed.
     if (!(error instanceof AppError) || error.code !== 'ssh.authFailed') throw error
   }
   await shell.runOrThrow(APPEND_KEY_SCRIPT, { signal, input: keyLine })

@@ -1,4 +1,5 @@
-// The findings of running services, with the action that stops publishing a database port.
+// Builds the security findings for running services. A finding about a published database port includes an
+// action that unpublishes the port.
 import { isDatabasePort } from '../../../shared/databases/databasePorts.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { findServiceExposures } from '../../../shared/services/serviceExposure.ts'
@@ -37,7 +38,10 @@ export async function findInServices(
   )
 }
 
-/** Reads the spec, because `service.ports` includes the port numbers that Docker assigned. */
+/**
+ * Takes the ports from the service spec. `service.ports` is not suitable, because it includes port numbers
+ * that Docker assigned automatically.
+ */
 async function createUnpublishAction(
   service: Service,
   engine: Engine,

@@ -81,7 +81,8 @@ export async function contextFromFolder(
       const isSkipped = isExcluded(path)
       // Enter an ignored folder if a `!` rule could match something inside it.
       const shouldVisit = !isSkipped || (each.isDirectory() && hasExceptions)
-      // Skip ignored paths that are unreadable. They are often owned by the user that a container runs as.
+      // An unreadable path is not an error if the ignore file excludes it. Such paths are often owned by a
+      // container's user.
       const isUnreadable =
         shouldVisit && ignores(path) && !each.isSymbolicLink() && !(await canRead(fullPath, each))
       if (isSkipped || isUnreadable) ignored++

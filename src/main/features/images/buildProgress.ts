@@ -1,6 +1,8 @@
-// Formats BuildKit progress like `docker build --progress=plain`. Each message is a moby.buildkit.v1.StatusResponse
-// with these protobuf fields: 1 steps (1 digest, 3 name, 4 cached, 6 completed, 7 error), 3 output (1 digest,
-// 4 text) and 4 warnings (3 text).
+// Formats BuildKit progress like `docker build --progress=plain`. Each message is a
+// moby.buildkit.v1.StatusResponse with these protobuf fields:
+// - Field 1, steps: 1 = digest, 3 = name, 4 = cached, 6 = completed, 7 = error
+// - Field 3, output: 1 = digest, 4 = text
+// - Field 4, warnings: 3 = text
 import protobuf from 'protobufjs/minimal.js'
 import { createLineSplitter } from '../../core/actions/streamOutput.ts'
 

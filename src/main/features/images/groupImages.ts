@@ -118,7 +118,10 @@ const latest = (times: readonly string[]): string | null => {
 
 const isSame = (one: string, other: string): boolean => toFamiliarImage(one) === toFamiliarImage(other)
 
-/** Finds the previous image in the usage history. PreviousSpec loses it after any unrelated service update. */
+/**
+ * Finds the service's previous image in the usage history. PreviousSpec is not reliable, because any later
+ * service update overwrites it.
+ */
 function findPreviousImage(current: string, uses: readonly ImageUse[]): string | null {
   const others = uses.filter((use) => !isSame(use.image, current))
   return others.toSorted((a, b) => a.seenAt.localeCompare(b.seenAt)).at(-1)?.image ?? null

@@ -11,7 +11,10 @@ import { parseImage } from '../../core/docker/imageReference.ts'
 import { looksLikeVersion, newestVersions } from '../../core/images/newestVersion.ts'
 import type { RegistryReader } from './registryReader.ts'
 
-/** `hadLogin` lets a failed lookup be retried as soon as credentials are added. */
+/**
+ * `hadLogin` records whether the lookup used registry credentials. A lookup that failed without them is
+ * retried as soon as credentials are added.
+ */
 const storedTag = newerTag.extend({
   hadLogin: z.boolean(),
   /** Whether the build date of `tag` was verified. Missing in entries saved by earlier releases. */
@@ -51,8 +54,8 @@ const DAY_MS = 24 * 3_600_000
 const RETRY_AFTER_MS = 10 * 60_000
 const CONCURRENCY = 4
 /**
- * Maximum gap between build dates. A higher version is not suggested if its build predates the current
- * version by more than this gap. Some gap is normal, because maintained older versions keep being rebuilt.
+ * A higher version is not suggested if it was built more than this long before the current version. A
+ * smaller gap is normal, because older versions that are still maintained keep being rebuilt.
  */
 const MAX_BUILD_AGE_GAP_MS = 365 * DAY_MS
 const MAX_MAJOR_CHECKS = 3

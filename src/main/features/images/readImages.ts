@@ -77,7 +77,10 @@ const hostnameIn =
   (id: string): string | undefined =>
     state.nodes.get(id)?.hostname
 
-/** Lists when each image was last used. Includes exited containers, whose tasks may have left the history. */
+/**
+ * Lists when each image was last used. Exited containers count too, because Swarm may already have deleted
+ * their tasks.
+ */
 const usesIn = (
   { tasks, containers, endedAt }: NodeContents,
   nameOf: (serviceId: string) => string,

@@ -37,12 +37,18 @@ const WATCHED_INTERVAL_MS = 5_000
 const BACKGROUND_INTERVAL_MS = 60_000
 /** The second reading is taken soon after the first, because computing rates needs two readings. */
 const SECOND_READ_DELAY_MS = 1_000
-/** Fractions of the interval: how long a round waits for slow nodes, and how long late results are batched. */
+/**
+ * These ratios are fractions of the poll interval. The first sets how long a poll waits for slow nodes. The
+ * second sets how long late results are batched.
+ */
 const ROUND_WAIT_RATIO = 0.3
 const LATE_BATCH_RATIO = 0.1
 /** Without watchers, a round waits this long for slow nodes. */
 const BACKGROUND_WAIT_MS = 20_000
-/** How many rounds the node readers stay open after the last client stops watching, so that the next page can reuse them. */
+/**
+ * Node readers stay open for this many polls after the last client stops watching. The next page that the
+ * user opens can then reuse them.
+ */
 const LINGER_ROUNDS = 6
 const MAX_PARALLEL_CONNECTS = 12
 /** Reads are staggered, because parsing all responses at once would block the event loop. */
@@ -143,7 +149,8 @@ export class ClusterCollector {
         await this.#round(state, signal)
         rounds += 1
       }
-      // Start the second round sooner if slow nodes missed the first and have no rates yet.
+      // Poll again sooner if slow nodes missed the first poll. Their rates cannot be computed without a second
+      // reading.
       const lacksRates =
         rounds === 1 && [...this.#nodes.values()].some(({ hasRates, error }) => !hasRates && error === null)
       const watchedIntervalMs = lacksRates ? WATCHED_INTERVAL_MS : getIntervalMs(state)

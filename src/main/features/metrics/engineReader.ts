@@ -9,7 +9,10 @@ import type { TaskContainer, Reader } from './openReader.ts'
 
 /** Stats are slow: some Docker versions take a second per container. */
 const MAX_PARALLEL_REQUESTS = 5
-/** Stats requests are expensive for Docker, so the pause after a reading is its duration times this factor. */
+/**
+ * Stats requests are expensive for Docker. After each reading, pause for this multiple of the time that the
+ * reading took.
+ */
 const COOLDOWN_FACTOR = 4
 
 const count = z.number().nullish()

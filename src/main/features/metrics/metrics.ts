@@ -49,7 +49,10 @@ export interface MetricsDeps {
 const READ_TIMEOUT_MS = 6_000
 /** Metrics count as fresh for this many poll intervals. */
 const MAX_AGE_ROUNDS = 2
-/** A sample covers the time since the previous one, up to this limit. A slower poll interval raises the limit. */
+/**
+ * A sample represents the time since the previous sample, up to this limit. The limit is raised if the poll
+ * interval is longer.
+ */
 const MAX_SAMPLE_SPAN_MS = 90_000
 /** The time span assigned to the first sample, or to the first sample after a gap. */
 const FIRST_SAMPLE_SPAN_MS = 5_000

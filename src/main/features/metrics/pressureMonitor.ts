@@ -71,7 +71,10 @@ export class PressureMonitor {
     return [...found, ...this.#killsOf(tasksWithKills, readNodeIds, now)]
   }
 
-  /** Records an OOM kill of a task's main process, which polling misses because the container exits. `at` is epoch ms. */
+  /**
+   * Records an OOM kill of a task's main process. Polling cannot detect such a kill, because the container
+   * exits. `at` is in epoch milliseconds.
+   */
   recordOomKill(serviceId: string, at: number): void {
     this.#killed.push({ serviceId, at, count: 1 })
   }

@@ -59,7 +59,10 @@ class ShellReader implements Reader {
   readonly #host: Host
   /** Maps each container ID to the short number that identifies the container in the reader script. */
   readonly #numbers = new Map<string, number>()
-  /** `never` if the script could not locate the containers' cgroups, in which case Docker's stats API is used. */
+  /**
+   * The value is `never` if the script could not locate the containers' cgroups. Docker's stats API is then
+   * used instead.
+   */
   #hasLocatedCgroups: boolean | 'never' = false
   #next = 0
   #diskReadAt = -Infinity

@@ -4,7 +4,10 @@ import type { ServiceMetrics, TaskMetrics } from '../../../shared/model/metrics.
 import type { TaskCounters } from './counters.ts'
 import { bytesPerSecond, percent, perSecond, rounded } from './nodeMetrics.ts'
 
-/** Column offsets: the summable metrics, then the other metrics, then raw counters for the next reading. */
+/**
+ * Column offsets in the typed array. Metrics that can be summed come first, followed by the other metrics.
+ * The last columns hold the raw counters that the next reading needs.
+ */
 const column = {
   cpuPercent: 0,
   throttledPercent: 1,
@@ -99,7 +102,7 @@ export class NodeTaskMetrics implements Iterable<TaskMetrics> {
     return this.#serviceIds.flatMap((each, row) => (each === serviceId ? this.#toMetrics(row) : []))
   }
 
-  /** @param running running task counts by service id. Tasks of other services are ignored. */
+  /** @param running the number of running tasks by service ID. Services that are not in this map are ignored. */
   static byService(
     nodes: readonly NodeTaskMetrics[],
     running: ReadonlyMap<string, number>,

@@ -1,4 +1,5 @@
-// Takes a node out of service and returns it. Services with local data are pinned, so that they wait for the node.
+// Takes a node out of service for maintenance and puts it back afterward. Services with local data are
+// pinned to the node, so that Swarm does not move them.
 import { AppError } from '../../../shared/errors.ts'
 import type { Availability } from '../../../shared/model/node.ts'
 import { isJob } from '../../../shared/model/service.ts'
@@ -61,7 +62,8 @@ export function readWorkload(context: NodeContext): Work<Workload> {
     const stableIds = ids.filter((id) => state.services.get(id)?.health !== 'crashLooping')
     const expected = new Map(stableIds.map((id) => [id, countRunning(id)]))
     if (isUnfinished(node) && node.availability === 'drain') {
-      // An earlier run emptied the node, so the affected services are the services that can start on it again.
+      // An earlier update attempt already drained the node, so it has no tasks. Treat a service as affected if it
+      // can start on the node again.
       const waiting = new Set(
         drain.tasks.filter(({ phase }) => phase === 'pending').map(({ serviceId }) => serviceId),
       )
@@ -128,7 +130,8 @@ export async function* emptyNode(context: NodeContext, { moves, tasks, nodes, ex
     )
   }
   if (stopSignal.aborted) return
-  // Earlier drains can gather all replicas on one node. A service with a single replica may not tolerate a second task.
+  // Scale up first, because earlier drains can leave all replicas of a service on this node. Skip services
+  // with only one replica, because running a second task may be unsafe for them.
   const { follow } = yield* request(context, (engine, signal) =>
     drainNode(
       engine,
@@ -164,7 +167,8 @@ export async function* restoreNode(context: NodeContext, { expected, moves }: Wo
   const { pins } = tools.replicaJournal
   const previous = getPreviousAvailability(node)
   const { availability } = yield* request(context, (engine, each) => getNode(engine, node.id, each))
-  // A paused node accepts no tasks, so the node is active until its services have started.
+  // If the node was paused before, keep it active until its services have started. A paused node would accept
+  // no tasks.
   const isTemporary = previous === 'pause' && expected.size + moves.length > 0
   yield* isTemporary ? setAvailability(context, 'active', availability) : endMaintenance(context)
   if (previous !== 'drain') {

@@ -25,7 +25,10 @@ export const waitForQuorum = ({ node, action, cluster }: NodeContext, signal: Ab
     return findQuorumProblem(all, findNode(all, node.id), action)
   })
 
-/** Asks the node first, because the managers report a restarted node as ready until its heartbeat expires. */
+/**
+ * Waits for the node to rejoin the swarm. Queries the node itself first, because the managers keep reporting
+ * a restarted node as ready until its heartbeat expires.
+ */
 export async function* rejoin({ node, tools, cluster, signal }: NodeContext, key: string): Work {
   if (isSimulated(node)) return
   yield* waitForMembership(

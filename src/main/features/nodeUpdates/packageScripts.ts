@@ -10,8 +10,9 @@ elif command -v dnf >/dev/null && [ ! -e /run/ostree-booted ]; then manager=dnf
 else exit 0; fi`
 
 /**
- * By default, both package managers can report success even though a repository is unreachable.
- * apt does not wait for the lock on its lists, which its daily timer also takes.
+ * Refreshes the package lists. The script must handle two problems. By default, apt and dnf can report
+ * success even if a repository is unreachable. Also, apt fails instead of waiting if its daily timer has
+ * locked the lists.
  */
 export const refreshScript = `${detectManager}
 if [ $manager = apt ]; then
@@ -23,8 +24,9 @@ if [ $manager = apt ]; then
 else dnf -q -y --refresh '--setopt=*.skip_if_unavailable=0' makecache; fi`
 
 /**
- * Needs neither root nor the network. Debian does not flag a new kernel, and dnf's needs-restarting plugin is optional,
- * so installation times are compared with the boot time. Only dnf 4 appends a newline to a query format.
+ * This script needs neither root access nor the network. To detect a pending reboot, it compares package
+ * installation times with the boot time. That is necessary because Debian sets no flag for a new kernel, and
+ * dnf's needs-restarting plugin is optional. Note that only dnf 4 appends a newline to a query format.
  */
 export const inspectScript = String.raw`${detectManager}
 set -e
@@ -94,7 +96,10 @@ export function selectPackages({ packages, dockerMajor }: PendingUpdates, allows
   }
 }
 
-/** Runs in the job's folder. A private preferences file replaces `apt-mark hold`, which would outlive a crash. */
+/**
+ * The script runs in the job's folder. It holds packages back with its own apt preferences file, because
+ * `apt-mark hold` would stay in effect after a crash.
+ */
 export function buildInstallScript(
   manager: PackageManager,
   held: readonly string[],

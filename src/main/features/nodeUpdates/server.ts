@@ -19,7 +19,10 @@ export interface Server {
   inspect(mode: 'user' | 'root' | 'refresh', signal: AbortSignal): Promise<PendingUpdates | null>
   /** Waits for an installation that an interrupted run started. */
   waitUntilIdle(signal: AbortSignal): Work
-  /** Changes no package. Also fails if the package manager stays locked or needs a repair. */
+  /**
+   * Downloads the updates without installing them. Fails if the package manager stays locked or needs a
+   * repair.
+   */
   download(pending: PendingUpdates, held: readonly string[], signal: AbortSignal): Work
   /** The installation continues on the node if the signal aborts or the connection drops. */
   install(pending: PendingUpdates, held: readonly string[], signal: AbortSignal): Work
@@ -34,7 +37,10 @@ const INSPECT_TIMEOUT_MS = 90_000
 const REFRESH_TIMEOUT_MS = 10 * 60_000
 const INSTALL_TIMEOUT_MS = 120 * 60_000
 const REBOOT_TIMEOUT_MS = 20 * 60_000
-/** A job that neither holds the lock nor has an exit code for this many polls was killed. */
+/**
+ * A running job holds the lock, and a finished job has an exit code. If neither is true for this many polls,
+ * the job is assumed to have been killed.
+ */
 const MAX_IDLE_POLLS = 30
 const MAX_FAILED_POLLS = 60
 
@@ -62,7 +68,8 @@ export function createSshServer(
   { hostname, engineVersion }: SwarmNode,
   getHost: (signal: AbortSignal) => Promise<Host>,
 ): Server {
-  // The shell of a local socket is never used, because the socket may be forwarded from another computer.
+  // Run commands only over SSH. A local Docker socket may be forwarded from another computer, so a local shell
+  // could update the wrong machine.
   const isOverSsh = async (signal: AbortSignal) => (await getHost(signal)).overSsh === true
 
   async function run(script: string, signal: AbortSignal, asRoot = true): Promise<string> {

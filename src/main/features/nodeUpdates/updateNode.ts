@@ -52,13 +52,15 @@ export async function* updateNode(initial: NodeContext): Work<Outcome> {
     noteRemaining(context, pending)
     return { state: 'skipped', detail: 'Nothing to install' }
   }
-  // An unreachable mirror, a full disk or a locked dpkg must fail the run before any service stops.
+  // Download the packages before stopping any service. An unreachable mirror, a full disk or a locked dpkg
+  // then fails the update without downtime.
   const { install, held } = selectPackages(pending, action.dockerMajor)
   if (install.length > 0 || pending.incomplete) {
     yield logProgress(`Downloading the updates for ${hostname}`)
     yield* server.download(pending, held, stopSignal)
   }
-  // A resumed node gets no baseline, because the earlier run may have broken its network.
+  // Record which network routes are already broken before the update. Skip this when resuming, because the
+  // earlier attempt may have broken them.
   if (!isResumed) yield* recordBrokenRoutes(context)
   yield* waitForQuorum(context, stopSignal)
 
@@ -75,7 +77,8 @@ export async function* updateNode(initial: NodeContext): Work<Outcome> {
       : yield* upgrade(context, (state) => {
           run.nodeState = `${hostname} is drained, and ${state}${suffix}`
         })
-    // Without an upgrade, the damage from an earlier failed run may remain, so the node stays drained.
+    // The user stopped a resumed update before it changed anything. Keep the node drained, because the earlier
+    // failed attempt may have left it broken.
     if (changes === null && isResumed) return { state: 'stopped' }
     yield* restoreNode(context, workload)
     if (changes === null) return { state: 'stopped' }
@@ -89,7 +92,10 @@ export async function* updateNode(initial: NodeContext): Work<Outcome> {
   }
 }
 
-/** Pauses the node before reading its tasks, so that no task with data can arrive unnoticed. */
+/**
+ * Pauses the node before listing its tasks. Otherwise Swarm could start a task with local data there after
+ * the listing.
+ */
 async function* pauseNode(context: NodeContext) {
   const { node, run } = context
   yield* setAvailability(context, node.availability === 'drain' ? 'drain' : 'pause', node.availability)
@@ -157,7 +163,10 @@ async function* upgrade(context: NodeContext, setState: (state: string) => void)
   return `Installed ${pluralize(installed.length, 'update')}${reboots ? ' and rebooted' : ''}`
 }
 
-/** A failed installation may have restarted Docker, and a locked manager does not count toward the quorum. */
+/**
+ * Tries to bring the node back into the swarm after a failed installation. Docker may have restarted and
+ * locked the manager, which then does not count toward quorum.
+ */
 async function* tryRejoin(context: NodeContext, key: string): Work {
   try {
     yield* rejoin(context, key)

@@ -12,7 +12,10 @@ import { selectPackages } from './packageScripts.ts'
 
 export type UpdateAction = ActionOf<'node.update'>
 
-/** Holds the node's previous availability. As a node label, the value survives a crash and is visible to every Swarmdeck. */
+/**
+ * This node label stores the availability that the node had before the update. A label survives a crash and
+ * is visible to every Swarmdeck instance.
+ */
 export const RESTORE_LABEL = 'swarmdeck.update.restore'
 
 export const getPreviousAvailability = (node: SwarmNode): Availability =>
@@ -28,7 +31,10 @@ export function findNode(nodes: readonly SwarmNode[], reference: string): SwarmN
   return node
 }
 
-/** Managers precede workers, so that no worker runs a newer Docker. The leader is the last manager, to avoid extra elections. */
+/**
+ * Returns the nodes in update order. Managers come first, so that no worker runs a newer Docker version than
+ * the managers. The leader is the last manager, which avoids extra elections.
+ */
 export function selectNodes(all: readonly SwarmNode[], action: UpdateAction, isRule: boolean): SwarmNode[] {
   const rank = (node: SwarmNode) =>
     isUnfinished(node) ? 0 : node.manager === null ? 3 : node.manager.leader ? 2 : 1
@@ -62,7 +68,10 @@ export function assertNoOtherUpdate(all: readonly SwarmNode[], current: SwarmNod
   })
 }
 
-/** Returns why the node must not restart now, or null. With one or two managers, every other manager must be available. */
+/**
+ * Returns the reason why the node must not restart now, or null if it may. In a swarm with two managers, the
+ * other manager must be available.
+ */
 export function findQuorumProblem(
   all: readonly SwarmNode[],
   node: SwarmNode,
@@ -112,7 +121,8 @@ export function assertDrainable(
   action: UpdateAction,
 ): void {
   for (const { service, to } of moves.filter(hasLocalData)) {
-    // A pin applies to a whole service, so it cannot keep a replica away from the node of another replica.
+    // A placement constraint applies to all replicas of a service. It cannot keep each replica on the node that
+    // holds its own data.
     const dataNodes = findTaskNodes(tasks, service.id)
     if (!to.some(({ id }) => dataNodes.includes(id))) continue
     throw new AppError(

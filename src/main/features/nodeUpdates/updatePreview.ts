@@ -49,7 +49,8 @@ export async function previewUpdate(
     if (pending === null && error === null) continue
     const context = { ...cluster, node }
     const nodeMoves = await runInSlices(planMoves(context, placement))
-    // Downtime is also listed for a node without known updates, because its package lists may be outdated.
+    // List the expected downtime even if the node has no known updates, because its package lists may be
+    // outdated.
     moves.push(...nodeMoves)
     if (pending === null || !hasWork(pending, action)) continue
     assertSameRelease(node, pending)

@@ -16,8 +16,9 @@ import { waitForManagers, waitForNewManagers, createSettledCheck } from './waitF
 import { pause } from '../../../shared/util/pause.ts'
 
 /**
- * Errors: `engine.conflict` if the role no longer matches `from`; `swarm.quorumAtRisk` if an unforced demotion
- * would break the quorum, or if Docker refuses it; `swarm.lastManager`.
+ * Throws `engine.conflict` if the role no longer matches `from`.
+ * Throws `swarm.quorumAtRisk` if a demotion without `force` would break quorum, or if Docker refuses it.
+ * Throws `swarm.lastManager` if the node is the last manager.
  */
 export async function changeRole(
   engine: Engine,
@@ -64,7 +65,8 @@ type NodeRef = Pick<SwarmNode, 'id' | 'hostname'>
 const POLL_INTERVAL_MS = 500
 
 /**
- * Changes the role from within a step, whatever the current role is. Retries if the connection drops.
+ * Changes the role as part of an operation step, regardless of the current role. Retries if the connection
+ * drops.
  * @returns null if the user stopped the operation first. Errors: see `changeRole`.
  */
 export async function* changeRoleWithRetry(

@@ -1,4 +1,5 @@
-// Demoting the leader from within a step while another manager is still catching up.
+// Tests an operation step that demotes the leader while another manager is still catching up with the Raft
+// log.
 import { afterEach, expect, test, vi } from 'vitest'
 import { changeRoleWithRetry } from './changeRole.ts'
 import { fakeSwarm, type FakeSwarm } from '../../../testing/engine/fakeSwarm.ts'

@@ -4,7 +4,10 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
 import type { DrainPlan, ServiceMove } from './drainPlan.ts'
 
-/** @param scaleUpFirst null for a node removal, which has no scale-up option and lists local volumes in its own preview */
+/**
+ * @param scaleUpFirst null when previewing a node removal. A removal has no scale-up option, and its preview
+ * lists local volumes separately.
+ */
 export function describeDrain(
   { hostname }: SwarmNode,
   plan: DrainPlan,

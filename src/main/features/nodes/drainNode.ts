@@ -26,8 +26,9 @@ import { waitForOtherNodesStep } from './waitForOtherNodes.ts'
 import { createTemporaryScaleUp } from './temporaryScaleUp.ts'
 
 /**
- * Sets the node to `drain`. If extra tasks must start first, or other nodes in the same drain still accept tasks, the
- * node is set to `pause` until then. Errors: `engine.conflict` if the availability no longer matches `from`.
+ * Sets the node's availability to `drain`. The node may be set to `pause` first. It stays paused until any
+ * extra tasks have started and all nodes that are drained with it have stopped accepting tasks.
+ * Throws `engine.conflict` if the availability no longer matches `from`.
  */
 export async function drainNode(
   engine: Engine,

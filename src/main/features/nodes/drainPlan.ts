@@ -53,8 +53,9 @@ export interface ServiceMove {
   /** Bind-mounted paths that stay behind. They must also exist on the new node. */
   readonly hostPaths: readonly string[]
   /**
-   * All running tasks are on this node, so the service is down until a replacement starts. If they are spread
-   * over several nodes drained together, this is true only for the first node, which handles the scale-up.
+   * True if all running tasks of the service are on this node. The service is then down until a replacement
+   * starts. The tasks may also be spread over several nodes that are drained together. The value is then true
+   * only for the first of those nodes, which handles the scale-up.
    */
   readonly runsOnlyHere: boolean
 }
@@ -173,8 +174,9 @@ const earlierNodeIds = ({ node, together }: DrainContext): string[] =>
   [...together].filter((id) => id < node.id).sort()
 
 /**
- * Plans only the services that run solely on this node. Skips the full simulation for a service that would fit
- * on another node even if this node's entire load moved there first.
+ * Plans the moves of services that run only on this node. To save time, the full simulation is skipped if a
+ * service certainly fits elsewhere. That is the case if another node has room for it on top of this node's
+ * entire load.
  */
 export function* planSingleNodeMoves(
   context: DrainContext,

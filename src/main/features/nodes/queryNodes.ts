@@ -12,7 +12,10 @@ import { findShareHang } from '../../core/state/health/shareMounts.ts'
 const MAX_CONCURRENT_NODES = 8
 /** Throttles updates: the pause after a yield is this multiple of the time the consumer took to process it. */
 const YIELD_PAUSE_FACTOR = 5
-/** A check for a hung network share starts this early, so that the timeout error can name the cause. */
+/**
+ * This long before a request times out, Swarmdeck checks for a hung network share. The timeout error can
+ * then name the cause.
+ */
 const SHARE_CHECK_LEAD_MS = 10_000
 
 export interface NodeQuery<T> {

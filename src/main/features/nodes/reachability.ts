@@ -50,8 +50,9 @@ export async function checkReachability(
 }
 
 /**
- * Like `checkReachability`, but verifies the ID of a node that is reported as down. Such a node is forced to
- * leave, so the request must not go to another server at the same address.
+ * Like `checkReachability`, but also verifies the node ID if the node is reported as down. Swarmdeck forces
+ * such a node to leave the swarm. That request must not reach a different server that now has the same
+ * address.
  */
 export async function checkReachabilityForLeave(
   tools: Pick<ActionTools, 'nodeHost'>,

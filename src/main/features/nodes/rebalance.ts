@@ -93,8 +93,9 @@ function restartStep(service: Service, onDone: () => void): Step {
 }
 
 /**
- * Increments ForceUpdate, but only once, even if retried after a lost response. Rechecks the service first,
- * because minutes may have passed since it was selected, and returns the reason if it must now be skipped.
+ * Restarts a service by incrementing ForceUpdate. A retry after a lost response does not increment it again.
+ * The service is checked again first, because minutes may have passed since it was selected. If it must now
+ * be skipped, the reason is returned.
  */
 function restartOnce(id: string): (engine: Engine, signal: AbortSignal) => Promise<string | null> {
   let targetCounter: number | null = null

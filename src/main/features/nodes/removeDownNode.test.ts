@@ -1,4 +1,5 @@
-// A down node is told to leave if it is reachable. Its entry is removed even if another server replaced it.
+// Tests removing a node that is reported as down. If the node is reachable, it is told to leave. It is
+// removed from the node list even if another server has replaced it.
 import { beforeAll, expect, test, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'

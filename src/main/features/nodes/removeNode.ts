@@ -73,7 +73,10 @@ export async function removeNode(
   }
 }
 
-/** Mentions the demotion, because otherwise the user would not know to promote the node again. */
+/**
+ * Describes the node's state. The text mentions a completed demotion, so that the user knows to promote the
+ * node again.
+ */
 const describeStatus = ({ summary, demoted }: NodeOperationStatus): string =>
   demoted === true ? `${summary}; it was demoted to worker` : summary
 

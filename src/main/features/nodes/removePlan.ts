@@ -32,8 +32,9 @@ export interface RemovePlan {
 }
 
 /**
- * Errors: `input.invalid` for the connected node, and `swarm.lastManager`. Without force, also
- * `swarm.quorumAtRisk`, and the connection error if a node that is not down cannot be reached.
+ * Throws `input.invalid` for the node that Swarmdeck is connected to, and `swarm.lastManager` for the last
+ * manager. Without `force`, throws `swarm.quorumAtRisk` if quorum would be lost. Without `force`, also
+ * throws the connection error if the node is up but unreachable.
  * @param reachability null for the connected node
  */
 export function planRemoval(

@@ -118,7 +118,10 @@ function describeLeave(
   }
 }
 
-/** Omits "different server" errors, which may be false because a locked node does not report its ID. */
+/**
+ * Omits errors that claim the address belongs to a different server. A locked node causes the same error,
+ * because it does not report its ID.
+ */
 const describeConnectionFailure = (reachability: NodeReachability | null): string =>
   reachability?.kind === 'failed' && reachability.error.code !== 'nodeLink.otherMachine'
     ? `${reachability.error.message} `

@@ -21,8 +21,9 @@ export interface ConnectedNode {
 }
 
 /**
- * Errors: `engine.conflict` if the role no longer matches `from`; `swarm.quorumAtRisk` if an unforced demotion
- * would break the quorum; `swarm.lastManager`.
+ * Throws `engine.conflict` if the role no longer matches `from`.
+ * Throws `swarm.quorumAtRisk` if a demotion without `force` would break quorum.
+ * Throws `swarm.lastManager` if the node is the last manager.
  */
 export function rolePreview(action: RoleAction, context: RoleContext & ConnectedNode): PreviewBody {
   const { role, from, force } = action

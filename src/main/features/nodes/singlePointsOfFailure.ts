@@ -100,7 +100,10 @@ function* findSinglePoints(state: FailureAnalysisState): SliceableWork<SinglePoi
 const hasSingleNodeService = ({ id }: SwarmNode, { tasks, runsOn }: PlacementIndex): boolean =>
   [...(tasks.get(id)?.keys() ?? [])].some((serviceId) => runsOn.get(serviceId)?.size === 1)
 
-/** Order: the swarm itself, lasting outages, restarts without data, then brief outages. */
+/**
+ * Sorts by severity. Risks to the swarm itself come first, then services that would stay down. Services that
+ * would restart without their data come next, and brief outages come last.
+ */
 const rank = ({ service, outcome, causes }: SinglePoint): number => {
   if (service === null) return 0
   if (causes.every(({ kind }) => kind === 'oneReplica')) return 4

@@ -1,5 +1,6 @@
-// A manager's address is part of the Raft state, so after a restore on another server, joining managers are
-// still sent to the old address. This detects the problem before a new manager joins and breaks the quorum.
+// A manager's address is part of the Raft state. After a restore on another server, new managers are
+// therefore still sent to the old address. This module detects that before a new manager joins and breaks
+// quorum.
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { OldAddress } from '../../../shared/model/swarm.ts'

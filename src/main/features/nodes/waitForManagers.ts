@@ -23,7 +23,8 @@ const POLL_INTERVAL_MS = 500
 type UnsettledFilter = (nodes: readonly SwarmNode[], now: number) => readonly SwarmNode[]
 
 /**
- * If the demoted node is the leader, waits until no other manager has changed for 30 s, but at most 45 s.
+ * Before the leader is demoted, waits until the other managers have been unchanged for 30 s. Stops waiting
+ * after 45 s.
  *
  * A new or restarted manager is reported as reachable and ready long before it knows its peers. If the leader
  * steps down during that time, the two remaining managers never regain a majority (SwarmKit, seen with
@@ -33,7 +34,8 @@ export const waitForManagers = (engine: Engine, demotedId: string, signal: Abort
   waitUntilSettled(engine, MAX_WAIT_MS, signal, unsettledSuccessors(demotedId))
 
 /**
- * A non-blocking version of `waitForManagers`. Steps poll it, because their requests would time out during the wait.
+ * A non-blocking version of `waitForManagers` for operation steps. A blocking wait would exceed their
+ * request timeout.
  * @returns a check that passes once the managers have settled, or 45 s after it first failed
  */
 export function createSettledCheck(
@@ -58,7 +60,7 @@ const unsettledSuccessors =
   }
 
 /**
- * Waits until no manager has changed for 5 s, but at most 10 s.
+ * Waits until all managers have been unchanged for 5 s. Stops waiting after 10 s.
  *
  * Two promotions in quick succession have blocked the leader for 90 s ("data store lock held too long", seen
  * with Engine 20.10 on a busy server).

@@ -65,8 +65,8 @@ export async function assessAction(action: Action, context: AssessmentContext): 
   if (servicesWithData.length === 0) return NO_ASSESSMENT
   const restarted = new Set(await findRestarted(action, context))
   const affectedServices = servicesWithData.filter(({ id, name }) => restarted.has(id) || restarted.has(name))
-  // Assess the current specs, so that a volume that the action unmounts is included. If the service moved to another
-  // node, mounting that volume again later would not bring the data back.
+  // Assess the specs from before the action, so that volumes that the action unmounts are included. The action
+  // could move the service to another node. Mounting the volume again there would not bring the data back.
   return assessChanges(await readNoOpChanges(affectedServices, true, context), context)
 }
 
@@ -167,8 +167,8 @@ async function assessNodeChange(action: NodeAction, context: AssessmentContext):
   const nodes = new Map(others).set(node.id, changed)
   const tasks = await readMountedTasks(engine, { node: [node.id], 'desired-state': ['running'] }, signal)
   const servicesOnNode = new Set(tasks.map(({ serviceId }) => serviceId))
-  // Include services that are waiting for this node, so that the location of their data is recorded before Docker
-  // deletes the node's tasks.
+  // Include services that cannot start until this node returns. The location of their data must be recorded
+  // before Docker deletes the node's tasks.
   const mayWaitForNode = ({ running, desired, constraints }: Service): boolean =>
     action.kind === 'node.remove' && running < desired && meetsConstraints(node, constraints)
   const affected = servicesWithData.filter(

@@ -1,4 +1,4 @@
-// On a real swarm, no action separates a service from its local volume unless that was confirmed.
+// Tests on a real swarm that no action moves a service away from its local volume without confirmation.
 import { mkdtempSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'

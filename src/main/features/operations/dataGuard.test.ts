@@ -1,4 +1,5 @@
-// Actions that restart an unpinned service with a local volume, on the demo swarm. dataGuard.lab.ts uses a real swarm.
+// Tests actions that restart a service that has a local volume but no node constraint. Runs on the demo
+// swarm. dataGuard.lab.ts uses a real swarm.
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { toAppRecordLabel } from '../../../shared/apps/appRecord.ts'

@@ -1,4 +1,5 @@
-// Swarmdeck is killed during a drain that added temporary replicas. The next start removes them.
+// Kills Swarmdeck during a drain that added temporary replicas. Swarmdeck must remove the replicas at its
+// next start.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import {

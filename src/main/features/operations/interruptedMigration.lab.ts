@@ -1,4 +1,5 @@
-// Swarmdeck is killed while it copies a volume whose services it stopped. The next start restarts them.
+// Kills Swarmdeck while it copies a volume. The services that use the volume are stopped at that point.
+// Swarmdeck must restart them at its next start.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import type { ActionInput } from '../../../shared/actions/index.ts'

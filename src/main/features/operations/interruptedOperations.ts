@@ -132,7 +132,8 @@ export interface InterruptedDeps {
 }
 
 /**
- * Lists each operation once its cluster state is known, and removes it after it has been undone or completed.
+ * Reports each interrupted operation as soon as the state of its cluster is loaded. Removes the report once
+ * the operation has been undone or completed.
  * @returns a function that stops watching
  */
 export function reportInterrupted({ unfinished, clusters, operations }: InterruptedDeps): () => void {
@@ -140,7 +141,7 @@ export function reportInterrupted({ unfinished, clusters, operations }: Interrup
   /** The undo action shown to the user, by operation id. */
   const offeredUndos = new Map<string, Operation['undo']>()
   if (pendingOperations.size === 0) return () => {}
-  /** A node that was promoted again may still be drained, which needs a second undo. */
+  /** Undoing a node removal can take two steps. After the node is promoted again, it may still be drained. */
   const isPartlyUndone = (id: string, { undo }: Exclude<RemainingEffect, string>): boolean =>
     offeredUndos.get(id)?.kind === 'node.role' && undo?.kind === 'node.availability'
   /** Undo becomes available when a node that was down is up again. */

@@ -1,6 +1,6 @@
-// Describes the state of a node after an interrupted swarm restore or forced new cluster. The node rolls back
-// automatically unless Swarmdeck confirms the change, which happens just before the node can become the leader
-// (see raftState/jobScript.ts).
+// Describes the state of a node after a swarm restore or a forced new cluster was interrupted. The node
+// rolls back automatically unless Swarmdeck confirms the change. Swarmdeck confirms it just before the node
+// can become the leader (see raftState/jobScript.ts).
 import { basename, dirname } from 'node:path/posix'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'

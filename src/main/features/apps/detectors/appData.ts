@@ -55,7 +55,8 @@ export async function detectAppData(
     /sqlite:|=\s*["']?sqlite\b/.test(example) ||
     /["'](?:node:sqlite|jsr:@db\/sqlite)|\/x\/sqlite/.test(sources)
   if (!usesSqlite) return null
-  // Suggest a Rails volume only for storage/. Older apps use db/, where a volume would hide new migrations.
+  // For Rails, suggest a volume only if the database is in storage/. Older apps keep the database in db/, and
+  // a volume on that folder would hide new migrations.
   const workdir = [...plan.dockerfile.matchAll(/^\s*WORKDIR\s+(\/[\w./-]+)\s*$/gim)].at(-1)?.[1]
   const railsFolder =
     workdir !== undefined && /database:\s*storage\//.test(settings) ? posix.join(workdir, 'storage') : '/'

@@ -79,8 +79,8 @@ export const deno: Detect = async (folder, overrides) => {
       LATEST_VERSION,
   )
   const build = overrides.build ?? (tasks['build'] === undefined ? '' : 'deno task build')
-  // Copy all files first in a workspace, because the install needs every member package. On Deno 1, skip
-  // the install step, because that version installs only what the program imports.
+  // If the project is a workspace, copy all files before installing, because the install needs every member
+  // package. On Deno 1, skip the install step, because Deno 1 installs only the modules that the app imports.
   const needsAllFiles = /"(?:workspaces?|links|patch)"\s*:|"vendor"\s*:\s*true/.test(`${text}${packageText}`)
   const manifestFiles = [file ?? '', 'deno.lock', 'package.json', '.npmrc', importMap].filter((name) =>
     paths.has(name),

@@ -1,4 +1,5 @@
-// Detects .NET apps and publishes the solution's web project into the runtime image.
+// Detects .NET apps. The generated Dockerfile runs `dotnet publish` on the web project and copies the result
+// into the runtime image.
 import { posix } from 'node:path'
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
@@ -28,7 +29,8 @@ interface Project {
 export const dotnet: Detect = async (folder, overrides) => {
   const { paths } = folder
   const hasRootProject = [...paths].some((path) => /^[^/]+\.(?:slnx?|[cf]sproj|vbproj)$/.test(path))
-  // A project nested inside an app in another language is probably a client library or a sample.
+  // If the app is written in another language, a .NET project in a subfolder is probably a client library or a
+  // sample.
   const hasOtherLanguage = ['package.json', 'pyproject.toml', 'requirements.txt'].some((file) =>
     paths.has(file),
   )
@@ -201,7 +203,10 @@ const globalJson = z.object({
   sdk: z.object({ version: z.string(), rollForward: z.string().default('patch') }),
 })
 
-/** Chooses the SDK image tag. If `replaces` is set, the build must override that version in global.json. */
+/**
+ * Chooses the tag of the SDK image. If the result includes `replaces`, the build must override that SDK
+ * version in global.json.
+ */
 async function sdkOf({ read }: AppFolder, runtime: string): Promise<{ tag: string; replaces?: string }> {
   const sdk = globalJson.safeParse(tryParseJsonc((await read('global.json')) ?? '')).data?.sdk
   const [exact, release, patch] = /^(\d+\.\d+)\.\d(\d\d)(?:-[\w.]+)?$/.exec(sdk?.version ?? '') ?? []

@@ -65,8 +65,8 @@ export const go: Detect = async (folder, overrides) => {
 }
 
 /**
- * Finds the shallowest `package main`, preferring server-like folder names. Returns null if there is none, since
- * a go.mod may exist only for tooling.
+ * Finds the `package main` that is closest to the root folder. Folder names that suggest a server are
+ * preferred. Returns null if there is no main package, which can happen if go.mod exists only for tooling.
  */
 async function findMainPackage({
   paths,

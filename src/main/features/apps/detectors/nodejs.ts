@@ -197,7 +197,10 @@ export const nodejs: Detect = async (folder, overrides) => {
   }
 }
 
-/** Adds Node.js and its package manager to another language's image, for building assets. */
+/**
+ * Returns Dockerfile steps that add Node.js and its package manager. Apps in other languages need them to
+ * build frontend assets.
+ */
 export async function addNodeRuntime(folder: AppFolder): Promise<string[]> {
   const manifest = parseManifest(await folder.read('package.json'))
   const { version } = await detectVersion([folder], manifest.engines?.node)
@@ -257,8 +260,8 @@ async function findWorkspaceDependencies({ paths, read, place: memberPath }: Wor
 }
 
 /**
- * Finds the workspace folder that a script such as `yarn --cwd apps/web build` targets. Returns it with a
- * trailing `/`, or an empty string.
+ * Finds the workspace folder in which a script runs, such as `apps/web/` for `yarn --cwd apps/web build`.
+ * The result has a trailing `/`. Returns an empty string if no folder is found.
  */
 async function findScriptTarget({ paths, read }: AppFolder, script = ''): Promise<string> {
   const memberPath = /(?:--cwd|--prefix|--dir|-C)[ =](?:\.\/)?([\w./-]+)/.exec(script)?.[1]
@@ -279,7 +282,10 @@ interface PackageManager {
   /** The command that installs the package manager. Empty if the image includes it. */
   readonly setup: string
   readonly install: string
-  /** Installs the dependencies of one workspace member and of the root, which holds shared tools. */
+  /**
+   * Returns the command that installs the dependencies of one workspace member. The command also installs the
+   * root dependencies, because they include shared tools.
+   */
   readonly installOne: (name: string, memberPath: string) => string
   readonly caches: readonly string[]
 }
@@ -299,8 +305,8 @@ async function detectPackageManager(
   if (pnpmLock !== null || wanted?.[1] === 'pnpm') {
     const format = /^lockfileVersion: '?(\d+)/m.exec(pnpmLock ?? '')?.[1]
     const version = versionOf('pnpm') ?? (format === '5' ? '7' : format === '6' ? '8' : '10')
-    // pnpm 10 runs install scripts only for approved packages. Older versions write the same lock file format, so
-    // the project may have no approval list.
+    // pnpm 10 runs install scripts only for approved packages. A project that uses an older pnpm may have no
+    // approval list, but its lock file has the same format.
     const hasApprovalList = /BuiltDependencies|allowBuilds/i.test(
       `${JSON.stringify(pnpm)}${await read('pnpm-workspace.yaml')}`,
     )
@@ -330,7 +336,8 @@ async function detectPackageManager(
           : 'yarn install --immutable'
     // Before Yarn 4, `workspaces focus` needs a plugin.
     const canFocus = !isClassic && Number.parseInt(versionOf('yarn') ?? (hasBundledYarn ? '' : '4'), 10) >= 4
-    // Images up to Node.js 25 include Yarn 1, which also launches a release checked into the repository.
+    // Images up to Node.js 25 include Yarn 1. If the repository contains its own Yarn release, Yarn 1 runs that
+    // release.
     const classicYarnSetup = hasYarn ? '' : 'npm install -g yarn@1'
     return {
       name: 'yarn',
@@ -380,7 +387,8 @@ async function findStartCommand(
     (name) =>
       scripts[name] !== undefined &&
       !devServerCommands.test(scripts[name]) &&
-      // Ignore a static site's start script, which is usually a preview server, unless it runs a server file.
+      // The start script of a static site usually starts a preview server. Use the script only if it runs a server
+      // file.
       (framework?.pages === undefined || runsFile.test(scripts[name])),
   )
   if (script !== undefined) {

@@ -109,7 +109,7 @@ function isLockCurrent(pipfile: string, lock: string): boolean {
 
 /**
  * Installs dependencies before copying the source, so that their layer stays cached.
- * @param server an additional package to install, or empty
+ * @param server the name of a server package to install in addition, or an empty string for none
  */
 function installSteps(
   { paths }: AppFolder,
@@ -247,7 +247,10 @@ async function detectServer(
   }
 }
 
-/** Finds the application object, such as `shop.main:app`, searching the shallowest files first. */
+/**
+ * Finds the application object, such as `shop.main:app`. Files that are closest to the root folder are
+ * searched first.
+ */
 async function findAppObject(folder: AppFolder, framework: string): Promise<string | undefined> {
   const texts = await readSources(folder, isAppSource)
   const appAssignment = new RegExp(String.raw`^(\w+)(?:\s*:\s*\w+)?\s*=\s*(?:\w+\.)?${framework}\(`, 'm')

@@ -114,7 +114,8 @@ async function detectServer({ paths, read }: AppFolder, gems: readonly string[])
   const application = await read('config/application.rb')
   if (application !== null && /Rails::Application/.test(application)) {
     const server = 'bundle exec rails server -b 0.0.0.0'
-    // Migrate SQLite at startup, because it is local to the task. Other databases use the pre-deploy command.
+    // Run SQLite migrations at startup, because the database file is local to the task. Other databases are
+    // migrated by the pre-deploy command.
     const usesSqlite = gems.includes('sqlite3') && !gems.some((name) => /^(?:pg|mysql2|trilogy)$/.test(name))
     const hasAssets =
       gems.some((name) => assetGems.test(name)) && !/^\s*config\.api_only\s*=\s*true/m.test(application)

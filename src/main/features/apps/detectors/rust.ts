@@ -1,4 +1,5 @@
-// Detects Rust apps and builds one binary from a package or workspace into a small image.
+// Detects Rust apps. The generated Dockerfile builds one binary from the package or workspace and copies it
+// into a small image.
 import { posix } from 'node:path'
 import { parse as parseToml, TomlError } from 'smol-toml'
 import { z } from 'zod'

@@ -4,7 +4,8 @@ import { lines, type Detect } from './detect.ts'
 
 /**
  * @param from the COPY source of the site's files
- * @param kind `app` is a single-page app: unknown paths serve index.html, unless the build produced a 404 page
+ * @param kind `app` means a single-page app. For such an app, nginx serves index.html for unknown paths,
+ * unless the build produced a 404 page.
  */
 export function nginxStage(from: string, port: number, kind: 'app' | 'pages'): string[] {
   const config = [

@@ -1,4 +1,5 @@
-// Changes which previews are created automatically and what they inherit from the app.
+// Changes an app's settings for preview environments. The settings control which previews are created
+// automatically and what they inherit from the app.
 import type { ActionOf } from '../../../../shared/actions/index.ts'
 import { isAutomatic, previewSettingsLabel, previewsOf } from '../../../../shared/apps/appPreviews.ts'
 import { previewSettings } from '../../../../shared/model/appPreview.ts'

@@ -1,4 +1,5 @@
-// Computes what a preview inherits from its parent app and what the two share.
+// Computes the settings that a preview environment inherits from its parent app, and the resources that it
+// shares with that app.
 import { z } from 'zod'
 import { basicAuthKey, getProxyNetwork, routerLabelPrefix } from '../../../../shared/apps/appAddress.ts'
 import {
@@ -101,7 +102,8 @@ export function inheritEnvironment(
 }
 
 /**
- * A preview's initial labels: the preview marker, plus the parent app's basic auth and custom middlewares.
+ * Returns the initial labels of a preview. One label marks the service as a preview. The others copy basic
+ * auth and custom middlewares from the parent app.
  * @param labels the parent app's labels
  */
 export function inheritedLabels(

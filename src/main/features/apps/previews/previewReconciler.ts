@@ -47,7 +47,10 @@ interface DesiredPreview {
   readonly commit: string
 }
 
-/** Polling is slow because GitHub allows only 60 unauthenticated requests per hour. A webhook triggers a poll. */
+/**
+ * This interval is long because GitHub allows only 60 unauthenticated requests per hour. A webhook triggers
+ * an additional poll.
+ */
 const PULL_REQUEST_POLL_INTERVAL_MS = 5 * 60_000
 /** How long to wait before retrying a preview that was rejected before its build started. */
 const RETRY_DELAY_MS = 30 * 60_000
@@ -163,7 +166,8 @@ export class PreviewReconciler {
       desiredPreviews === null
         ? previouslyMissing
         : await this.#createMissing(cluster, service, desiredPreviews)
-    // When a branch is deleted, also delete the build history of a preview that never started.
+    // A preview that never started can still have a build history. Delete that history when the branch is
+    // deleted.
     for (const { name, branch } of previouslyMissing)
       if (
         isKnown &&
@@ -240,7 +244,10 @@ const previewsIn = ({ services }: PreviewCluster, app: string): Preview[] =>
     return mark === null || url === undefined ? [] : [{ name, mark, url }]
   })
 
-/** Pull requests come first, newest first. Excludes duplicates and the app's own branch. */
+/**
+ * Returns the previews that should exist, without duplicates. Previews of pull requests come first, newest
+ * first. The branch that the app itself deploys is excluded.
+ */
 function getDesiredPreviews(
   { name: of, labels }: LabeledService,
   source: AppSource,

@@ -1,4 +1,5 @@
-// Extra steps for removing a preview: delete its volumes, and do not recreate it until the next commit.
+// Provides the extra steps for removing a preview. They delete its volumes and prevent it from being
+// recreated until the next commit.
 import {
   dismissedLabel,
   matchesAnyPattern,
@@ -30,7 +31,10 @@ export function findPreviewVolumes(
     .flatMap((name) => hosts.map((node) => ({ node: node.id, name })))
 }
 
-/** Records the removal on the parent app. Returns null if the preview would not be recreated automatically. */
+/**
+ * Creates a step that records on the parent app that this preview was removed. Returns null if no record is
+ * needed, because the preview would not be recreated automatically.
+ */
 export function createDismissStep(
   { labels }: Service,
   { services }: Pick<ClusterState, 'services'>,

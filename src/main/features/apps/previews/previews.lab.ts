@@ -1,5 +1,5 @@
-// The lifecycle of previews on the lab, driven by webhooks. If GITEA_PATH is set, a real Gitea hosts the
-// repository, its pull requests and forks, and sends the webhooks.
+// Tests the lifecycle of previews on the lab swarm, driven by webhooks. If GITEA_PATH is set, the test uses
+// a real Gitea server. Gitea then hosts the repository, pull requests and forks. It also sends the webhooks.
 import { createHmac } from 'node:crypto'
 import { basename } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'

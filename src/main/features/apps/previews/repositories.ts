@@ -5,9 +5,12 @@ import { listBranches, type Branches, type GitDeps } from '../../../core/git/clo
 import { inspectSource, type InspectedSource } from '../inspectSource.ts'
 import { getPullRequest, listOpenPullRequests } from './pullRequests.ts'
 
-/** All methods throw `git.*`. Git servers have rate limits, so `maxAgeMs` allows a cached response. */
+/**
+ * All methods throw `git.*` errors. Pass `maxAgeMs` to accept a cached response, which helps to stay within
+ * the Git server's rate limit.
+ */
 export interface Repositories {
-  /** @param only query a single branch, because very long branch lists are truncated */
+  /** @param only the name of a single branch to query. Without it, a very long branch list is truncated. */
   branches(url: string, signal: AbortSignal, only?: string): Promise<Branches>
   /** The most recent open pull requests. */
   pullRequests(url: string, maxAgeMs: number, signal: AbortSignal): Promise<readonly PullRequest[]>

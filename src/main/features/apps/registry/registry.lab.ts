@@ -1,4 +1,5 @@
-// The built-in registry on the lab. Its two images are built from Debian's docker-registry and nginx.
+// Tests the built-in registry on the lab swarm. The registry's two images are built from the Debian packages
+// docker-registry and nginx.
 import { existsSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
@@ -112,7 +113,8 @@ describe.skipIf(!hasLab)('the built-in registry, on the lab', { timeout: 900_000
     installImages(4)
     const token = dockerOn(1, 'swarm', 'join-token', '-q', 'worker')
     dockerOn(4, 'swarm', 'join', '--token', token, `${addressOfNode(1)}:2377`)
-    // Pulls fail until the node's relay responds. Swarm avoids a node where tasks fail, and does not rebalance later.
+    // Wait until the registry relay on the node responds, because pulls fail before that. Swarm would then avoid
+    // the node and would not move tasks back to it later.
     const probe = ['curl', '-sm', '5', '-o', '/dev/null', '-w', '%{http_code}', `http://${swarmRegistry}/v2/`]
     await waitFor(() => expect(labScript('exec', 'node4', ...probe)).toBe('401'))
     dockerOn(1, 'service', 'scale', '-d', 'shop=4')

@@ -11,7 +11,10 @@ export const relayImage = pinnedImage('nginx')
 export const registryUser = 'swarm'
 /** Mounted in both the `store` and `relay` services. */
 export const passwordFile = '/run/secrets/password'
-/** The default config path in Registry v2. Also used with later versions, so that one cleanup script fits all. */
+/**
+ * The default config path in Registry v2. Swarmdeck uses this path for later versions too, so that the same
+ * cleanup script works for every version.
+ */
 export const storeConfig = '/etc/docker/registry/config.yml'
 export const storeFolder = '/var/lib/registry'
 

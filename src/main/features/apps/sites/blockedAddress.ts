@@ -1,4 +1,5 @@
-// Keeps a label's URL away from addresses that belong to the computer that sends the request.
+// Site checks request URLs that come from service labels. This module blocks such requests to addresses that
+// belong to the computer that runs the check.
 import { BlockList, isIP } from 'node:net'
 
 const familyOf = (address: string) => (isIP(address) === 6 ? 'ipv6' : 'ipv4')

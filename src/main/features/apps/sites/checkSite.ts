@@ -40,7 +40,10 @@ interface CheckedSite extends ServiceSite {
 
 const DIAGNOSTICS_TIMEOUT_MS = 10_000
 
-/** @param history set for a background check, which does not investigate a site that works */
+/**
+ * @param history passed only for background checks. A background check skips the diagnostics if the site
+ * works.
+ */
 export async function checkSite(
   target: CheckedSite,
   state: ClusterState,
@@ -60,7 +63,8 @@ export async function checkSite(
   const limit = AbortSignal.any([signal, AbortSignal.timeout(DIAGNOSTICS_TIMEOUT_MS)])
   const found = works ? noDiagnostics : await collectDiagnostics(probe, site, target, state, tools, limit)
   signal.throwIfAborted()
-  // A CDN serves its own trusted certificate, which is no reason for an alert about DNS.
+  // A site behind a CDN serves the CDN's trusted certificate instead of the swarm's certificate. That must not
+  // raise a DNS alert.
   const mayBeCdn = history !== undefined && response?.certificate?.trusted === true
   const check = diagnoseSite(
     probe,
@@ -100,7 +104,7 @@ function describeSite(
 ): Site {
   const all = [...nodes.values()]
   const traefikNodeIds = findRunningNodes(tasks, traefik?.id)
-  // The tasks of a large swarm may not be loaded, and Traefik may then be on any node.
+  // In a large swarm, Swarmdeck may not have loaded the tasks. Assume then that Traefik can run on any node.
   const isOnAnyNode =
     traefik !== undefined &&
     traefik.running > 0 &&

@@ -1,4 +1,5 @@
-// Chooses how a cluster's sites are reached: directly, through SSH or, for the demo, not at all.
+// Chooses whether a cluster's websites are checked directly or through SSH. The demo cluster sends no real
+// requests.
 import { probeDemoSite } from '../../../../demo/apps.ts'
 import type { Core } from '../../../core/core.ts'
 import { resolveSshRoute } from '../../../core/ssh/sshRoute.ts'

@@ -17,7 +17,10 @@ export interface Site {
   readonly url: URL
   /** Where the URL comes from. Omitted for an app's published port. */
   readonly source?: 'route' | 'label' | undefined
-  /** An address at which the site has worked, such as that of a load balancer or CDN in front of the swarm. */
+  /**
+   * An address at which the site has responded correctly before. It may belong to a load balancer or CDN in
+   * front of the swarm.
+   */
   readonly workingAddress?: string | null
   /** Whether at least one task is running. */
   readonly isRunning: boolean
@@ -55,7 +58,10 @@ const DAY_MS = 24 * 60 * 60_000
 const RENEW_BEFORE_EXPIRY_MS = 30 * DAY_MS
 const WARN_BEFORE_EXPIRY_MS = 14 * DAY_MS
 
-/** A short-lived certificate is always close to its expiry, so it counts only in the last sixth of its lifetime. */
+/**
+ * A certificate counts as expiring soon only in the last sixth of its lifetime. Otherwise a short-lived
+ * certificate would always cause a warning.
+ */
 const expiresSoon = ({ validFrom, validTo }: Certificate, now: number): boolean =>
   validTo.getTime() - now <
   Math.min(WARN_BEFORE_EXPIRY_MS, (validTo.getTime() - (validFrom?.getTime() ?? 0)) / 6)
@@ -233,7 +239,8 @@ export function diagnoseSite(
     )
   if (isPlain404 && proxy !== null && diagnostics.traefikError !== null)
     return result('bad', 'route', 'Traefik rejected the route', diagnostics.traefikError, extra)
-  // Go servers send the same 404 as Traefik, so it is a failure only if the URL has worked before.
+  // Traefik sends this 404 for a missing route, but other Go servers send the same response. Treat it as a
+  // failure only if the URL has worked before.
   if (isPlain404 && proxy !== null && site.workingAddress)
     return result(
       'bad',

@@ -8,7 +8,10 @@ import type { ListedSite } from './listSites.ts'
 const MAX_SITES = 20
 const POLL_INTERVAL_MS = 2000
 const ERROR_GRACE_MS = 30_000
-/** A service without a health check counts as running while it still starts, and its proxy responds with 502 to 504. */
+/**
+ * How long to tolerate gateway errors after a deploy. Without a health check, Docker reports a service as
+ * running while the app is still starting. The proxy responds with 502, 503 or 504 during that time.
+ */
 const STARTUP_GRACE_MS = 120_000
 const ERRORS_TO_CONFIRM = 3
 
@@ -75,7 +78,10 @@ export async function guardDeploy(
   }
 }
 
-/** Returns the status that the site settles on, or null if there is no clear result. */
+/**
+ * Polls the site until its status is stable, and returns that status. Returns null if the result is
+ * inconclusive.
+ */
 async function waitForSite(
   site: ListedSite,
   deps: DeployGuardDeps,
@@ -84,7 +90,8 @@ async function waitForSite(
   const startedAt = Date.now()
   let successes = 0
   let errors = 0
-  // The deploy may have removed the route, stopped the service or turned off its checks.
+  // Stop if the site is no longer monitored. The deploy may have removed the route, stopped the service or
+  // turned off site checks.
   while (!signal.aborted && deps.sites().some(({ key }) => key === site.key)) {
     const code = await deps.readStatus(site, signal)
     successes = isOk(code) ? successes + 1 : 0

@@ -54,7 +54,8 @@ export function createSites(core: Core, getTools: GetTools) {
           checkSite(site, stateOf(id), createCheckTools(core, id), signal, history),
         isReachable: async (signal) => {
           if (deps.isOnline?.() === false && !clusters.connection(id).demo) return false
-          // The connection state lags behind a network failure, so only a new request is proof.
+          // Send a new request to test the connection, because the cached connection state reports a network failure
+          // late.
           const request = { method: 'GET', path: '/version', about: 'the Docker version' } as const
           await engineRequest(await clusters.engine(id, signal), request, signal)
           return true
@@ -64,7 +65,10 @@ export function createSites(core: Core, getTools: GetTools) {
     return monitor
   }
 
-  /** Starts the checks that are due, and publishes the results so far. A slow site therefore delays no other. */
+  /**
+   * Starts the site checks that are due and publishes the current results without waiting. A slow site
+   * therefore does not delay the results of other sites.
+   */
   function refresh(id: string): MonitoredSite[] {
     const monitor = monitorOf(id)
     const sites = sitesOf(id)
@@ -95,7 +99,7 @@ export function createSites(core: Core, getTools: GetTools) {
       readStatus: async (site, stop) => {
         const limit = AbortSignal.any([stop, AbortSignal.timeout(PROBE_TIMEOUT_MS)])
         const result = await probe(site, limit).catch(() => null)
-        // Traefik responds with its own 404 while a service has no route, which is not a response from the site.
+        // Ignore Traefik's own 404 page. It means that the service has no route, so the site itself did not respond.
         return result?.kind === 'answer' && !result.isPlain404 ? result.code : null
       },
       onLeftBroken: (site) => monitors.get(id)?.expectFailure(site),
@@ -149,7 +153,10 @@ export function createSites(core: Core, getTools: GetTools) {
         return { status: 'warn', text: CHECKS_OFF, hint: '', record: null, certificate: null }
       return (await checkSite(site, state, createCheckTools(core, id), signal)).check
     },
-    /** Runs in every process on the data folder, because each process computes its own health findings. */
+    /**
+     * Starts the site checks. They run in every Swarmdeck process that shares the data folder, because each
+     * process computes cluster health separately.
+     */
     start: () =>
       startPeriodicJob({
         intervalMs: intervalMs / POLLS_PER_INTERVAL,

@@ -31,7 +31,10 @@ const listProxies = memoize((services: ClusterState['services']) =>
   [...services.values()].filter(({ image }) => isTraefik(image)).sort((a, b) => b.running - a.running),
 )
 
-/** Prefers a Traefik that shares a network with the service, and then a Traefik that is running. */
+/**
+ * Finds the Traefik service that routes to `service`. If there are several, prefers one that shares a
+ * network with `service`. The second preference is one that is running.
+ */
 export function findProxyOf(service: Service, services: ClusterState['services']): Service | undefined {
   const proxies = listProxies(services)
   return proxies.find(({ networks }) => networks.some((id) => service.networks.includes(id))) ?? proxies[0]

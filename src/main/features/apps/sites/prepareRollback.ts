@@ -1,4 +1,5 @@
-// Rolls back the services that an automatic deploy changed, unless that could harm data or restore the wrong version.
+// Rolls back the services that an automatic deploy changed. The rollback is skipped if it could harm data or
+// restore the wrong version.
 import { isDeepStrictEqual } from 'node:util'
 import { AppError } from '../../../../shared/errors.ts'
 import { runsToCompletion, type Service } from '../../../../shared/model/service.ts'
@@ -23,7 +24,8 @@ export async function prepareRollback(
   tools: ActionTools,
   prepareSignal: AbortSignal,
 ): Promise<RollBack> {
-  // A rollback would run a job again, and a database may already have upgraded its files.
+  // Exclude jobs and databases. A rollback would run a job again. A database may already have upgraded its
+  // data files.
   const ids = services
     .filter((each) => !runsToCompletion(each) && each.database === undefined)
     .map(({ id }) => id)

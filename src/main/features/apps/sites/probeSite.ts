@@ -31,7 +31,10 @@ export type ProbeResult =
   | { readonly kind: 'offline' }
   /** No request was sent, because the address is not allowed. */
   | { readonly kind: 'blocked' }
-  /** `silent` timed out while connecting, and `stalled` while waiting for the response. */
+  /**
+   * `silent` means that connecting timed out. `stalled` means that the connection succeeded, but the response
+   * timed out.
+   */
   | {
       readonly kind: 'refused' | 'silent' | 'stalled' | 'unreachable' | 'handshake'
       readonly address: string
@@ -85,7 +88,8 @@ export async function probeSite(
     const code = errorWithCode.safeParse(error).data?.code
     return { kind: code === 'ENOTFOUND' || code === 'ENODATA' ? 'noRecord' : 'dns' }
   }
-  // The request goes to the validated address, so a second DNS response cannot divert it.
+  // Validate the resolved IP address and connect to that same address. A second DNS lookup could return a
+  // different address.
   if (isBlockedAddress(address, blocksLoopback)) return { kind: 'blocked' }
   const timeout = AbortSignal.timeout(TIMEOUT_MS)
   const deadline = AbortSignal.any([signal, timeout])

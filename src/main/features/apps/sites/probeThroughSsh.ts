@@ -1,4 +1,5 @@
-// Requests a URL from a manager, because the sites behind a bastion may be unreachable from this computer.
+// Sends an HTTP request through the SSH connection to a manager, because sites behind a bastion may be
+// unreachable from this computer.
 import { isIP } from 'node:net'
 import { duplexPair, type Duplex } from 'node:stream'
 import { z } from 'zod'
@@ -8,7 +9,10 @@ import type { Host } from '../../../core/hosts/host.ts'
 import { probeSite, resolveLocally, type ProbeOptions, type ProbeResult } from './probeSite.ts'
 
 const LOOKUP_TIMEOUT_MS = 4000
-/** SSH_OPEN_CONNECT_FAILED: the server tried to connect. Any other failure says nothing about the site. */
+/**
+ * Matches SSH_OPEN_CONNECT_FAILED, which means that the SSH server could not connect to the site. Other SSH
+ * errors do not show whether the site is down.
+ */
 const connectFailure = z.object({ cause: z.object({ reason: z.literal(2), message: z.string() }) })
 
 export async function probeThroughSsh(
@@ -17,7 +21,8 @@ export async function probeThroughSsh(
   options: ProbeOptions,
   signal: AbortSignal,
 ): Promise<ProbeResult> {
-  // The SSH server could resolve the name itself, but then the address could not be validated first.
+  // Resolve the hostname first, so that the address can be validated. That would be impossible if the SSH
+  // server resolved it while forwarding.
   const resolve = async (name: string) => {
     const limit = AbortSignal.any([signal, AbortSignal.timeout(LOOKUP_TIMEOUT_MS)])
     const output = await host
@@ -28,7 +33,8 @@ export async function probeThroughSsh(
     const address = addresses.find((each) => isIP(each) === 4) ?? addresses[0]
     if (address !== undefined) return { address }
     return (options.resolve ?? resolveLocally)(name).catch((error: unknown) => {
-      // getent exits with 2 for an unknown name. Otherwise, the name may still exist behind the bastion.
+      // getent exits with 2 if the name does not exist. After any other failure, it is unknown whether the name
+      // exists behind the bastion.
       throw output?.code === 2 ? error : new Error('The manager could not look up the name.')
     })
   }
@@ -46,12 +52,16 @@ export async function probeThroughSsh(
   const result = await probeSite(url, { ...options, resolve, connect }, signal)
   const isAddress = options.at !== undefined || isIP(bareHost(new URL(url).hostname)) !== 0
   if (result.kind === 'answer' || result.kind === 'blocked' || isAddress) return result
-  // A server behind NAT often cannot reach its own public address, although visitors can.
+  // Also try from this computer. A server behind NAT often cannot reach its own public address, although
+  // visitors can.
   const direct = await probeSite(url, options, signal)
   return direct.kind === 'answer' ? direct : result
 }
 
-/** Destroying an SSH channel waits for the peer, but a timeout must end the request immediately. */
+/**
+ * Wraps an SSH channel in a stream that closes immediately on a timeout. Destroying the channel directly
+ * would wait for the remote side.
+ */
 function toSocket(channel: Duplex): Duplex {
   const [socket, peer] = duplexPair()
   peer.on('error', () => socket.destroy())

@@ -18,7 +18,10 @@ const FAILURES_TO_CONFIRM = 3
 
 export interface SiteMonitorDeps {
   readonly check: (site: ListedSite, history: SiteHistory, signal: AbortSignal) => Promise<SiteResult>
-  /** Whether Swarmdeck can reach the cluster right now. If it cannot, a failed check says nothing about a site. */
+  /**
+   * Tests whether Swarmdeck can reach the cluster. If the cluster is unreachable, a failed check does not
+   * prove that a site is down.
+   */
   readonly isReachable: (signal: AbortSignal) => Promise<boolean>
   readonly intervalMs: number
   /** The last working address by site key. Without it, Traefik's 404 would count as a recovery after a restart. */
@@ -134,7 +137,8 @@ export class SiteMonitor {
       if (!(await this.#deps.isReachable(signal)))
         return markUnknown(record, 'Not checked', 'Swarmdeck is offline or cannot reach the cluster.')
     } else if (isWorking(probe)) record.workingAddress = probe.address
-    // A new cause also needs confirmation: a proxy that has just restarted briefly has no routes.
+    // If the cause of a failure changes, confirm the new cause before reporting it. For example, a proxy has no
+    // routes for a moment after it restarts.
     const isReported = record.outcome.state === 'down' && record.outcome.cause === check.cause
     record.failures += 1
     if (isDown && !isReported && record.failures < FAILURES_TO_CONFIRM) return
@@ -143,7 +147,10 @@ export class SiteMonitor {
   }
 }
 
-/** A confirmed failure stays until the site is seen to work, but a site that cannot be checked is not shown as up. */
+/**
+ * Records that a site could not be checked. A site that was confirmed as down stays down until a check
+ * succeeds. Any other site is marked as pending.
+ */
 function markUnknown(record: SiteRecord, text: string, hint: string): void {
   record.failures = 0
   if (record.outcome.state !== 'down') record.outcome = unchecked('pending', text, hint)

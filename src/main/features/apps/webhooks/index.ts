@@ -32,8 +32,9 @@ const MAX_BODY_MIB = 5
 const REJECTION_LOG_INTERVAL_MS = 1000
 
 /**
- * Compares only the path, because a server can have different hostnames over SSH or on its internal network.
- * @param name such as `shop/web`
+ * Compares only the repository path and ignores the hostname. A Git server can have different hostnames for
+ * SSH or on its internal network.
+ * @param name the repository path, such as `shop/web`
  */
 const matchesRepository = (url: string, name: string): boolean =>
   `/${parseRepositoryUrl(url).path}`.toLowerCase().endsWith(`/${name.toLowerCase()}`)

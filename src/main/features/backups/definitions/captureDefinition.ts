@@ -1,4 +1,5 @@
-// The steps that a backup of a stack or of everything adds to save the cluster definition.
+// Provides the backup steps that save the cluster definition. They are part of stack backups and full
+// backups.
 import { AppError } from '../../../../shared/errors.ts'
 import { retentionPolicy } from '../../../../shared/model/backup.ts'
 import type { ClusterDefinition } from '../../../../shared/model/clusterDefinition.ts'
@@ -38,7 +39,8 @@ export async function planDefinition(
     )
   }
   const { info, services } = await tools.clusterState(signal)
-  // Empty definitions would eventually replace the definitions of a stack that was removed by mistake.
+  // Do not save a definition without services. If a stack was removed by mistake, retention would eventually
+  // replace its good definitions with empty ones.
   if (!info?.swarmId || ![...services.values()].some((each) => stack === null || each.stack === stack))
     return null
   return { swarmId: info.swarmId, stack, ruleId: tools.caller.ruleId }
@@ -52,7 +54,10 @@ interface Capture {
   readonly written: ReadonlySet<string>
 }
 
-/** `read` must run before the data backups, because they can scale and pin services. `save` runs after them. */
+/**
+ * Run the `read` step before the data is backed up, because data backups can scale services and pin them to
+ * nodes. Run the `save` step after the data is backed up.
+ */
 export function createDefinitionSteps(capture: Capture, tools: BackupTools) {
   const { action, series } = capture
   let snapshot: SwarmSnapshot | undefined
@@ -81,7 +86,7 @@ export function createDefinitionSteps(capture: Capture, tools: BackupTools) {
       summary = `the cluster definition was saved${outcome}`
       const detail = `Saved${outcome}${await prune(added, action, context)}`
       yield { detail, log: definition.gaps.map(({ message, hint }) => `${message} ${hint}`) }
-      // Failing makes a rule raise an alert if something that the user selected is not in the backup.
+      // Fail if the backup lacks something that the user selected. An automation rule then raises an alert.
       const failed = gaps.find(
         ({ kind }) => kind === 'secret' || (kind === 'image' && action.images === true),
       )
@@ -166,7 +171,10 @@ async function captureSecrets(
   return { secrets: saved, gaps }
 }
 
-/** Returns a suffix for the step's detail. An error does not fail the backup, because the next run prunes again. */
+/**
+ * Deletes expired definitions and returns text to append to the step's detail. An error does not fail the
+ * backup, because the next run tries again.
+ */
 async function prune(
   added: StoredDefinition,
   action: BackupAction,

@@ -1,8 +1,11 @@
-// Definitions are stored in _definitions/SWARM_ID/SERIES/. Releases without definitions read and delete only files
-// in CLUSTER/NAME/, so they ignore these deeper folders.
+// Cluster definitions are stored in _definitions/SWARM_ID/SERIES/. Older Swarmdeck releases ignore these
+// folders, because they read and delete only files directly in CLUSTER/NAME/.
 import type { DefinitionManifest } from '../../../../shared/model/definitionManifest.ts'
 
-/** Retention counts the definitions of one series, and they share their image archives. */
+/**
+ * A series consists of the definitions with the same swarm, stack and rule. Retention applies to each series
+ * separately. Definitions in a series share their image archives.
+ */
 export type Series = Pick<DefinitionManifest, 'swarmId' | 'stack' | 'ruleId'>
 
 export const DEFINITIONS_FOLDER = '_definitions'

@@ -6,8 +6,9 @@ const missingCountOf = ({ tested, missingCount }: StoredDefinition): number =>
   tested?.missingCount ?? missingCount
 
 /**
- * Returns the definitions that expire once `added` is stored. The newest definition with the fewest missing items
- * stays, so that incomplete backups never replace the last complete backup.
+ * Returns the definitions that expire once `added` is stored. The most complete definition never expires, so
+ * that incomplete backups cannot replace the last complete backup. If several are equally complete, the
+ * newest of them is kept.
  * @param earlier the other definitions of the series, newest first
  */
 export function findExpiredDefinitions(

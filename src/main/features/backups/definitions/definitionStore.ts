@@ -45,7 +45,10 @@ export type StoredDefinition = Omit<DefinitionSummary, 'lostCount'>
 export type DefinitionStore = ReturnType<typeof createDefinitionStore>
 
 const PARALLEL_READS = 8
-/** Previews repeat every few seconds, and each decryption runs scrypt for about a second. */
+/**
+ * How long a decrypted definition is cached. Action previews refresh every few seconds, and each decryption
+ * runs scrypt for about a second.
+ */
 const DECRYPTED_TTL_MS = 60_000
 const CLEANUP_TIMEOUT_MS = 10_000
 
@@ -177,7 +180,10 @@ export function createDefinitionStore({ backupStore, isEncrypted, log }: Deps) {
       yield* decrypt((await open(destination, signal)).read(path, signal), passphraseOf(destination), signal)
     },
 
-    /** Reuses the archive of the previous definition, unless a test found that definition damaged. */
+    /**
+     * Stores an image archive. If the previous definition has the same archive, it is reused, unless a test
+     * found that definition to be damaged.
+     */
     addImage: async (
       destination: string,
       series: Series,
@@ -246,8 +252,8 @@ export function createDefinitionStore({ backupStore, isEncrypted, log }: Deps) {
     },
 
     /**
-     * Never throws, because the destination may be read-only.
-     * @param missingCount null if the definition itself is damaged
+     * Saves a test result. Write errors are ignored, because the destination may be read-only.
+     * @param missingCount the number of missing items, or null if the definition itself is damaged
      */
     recordTest: async (
       { destination, path }: BackupRef,

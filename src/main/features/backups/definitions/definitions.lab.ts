@@ -1,4 +1,5 @@
-// Saves the definition of a real swarm, and reads it in another installation that has only the destination.
+// Saves the cluster definition of a real swarm. Then reads it from a second Swarmdeck installation that has
+// access only to the backup destination.
 import { mkdtempSync, rmSync, statSync, truncateSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -20,7 +20,8 @@ export const isMissing = ({ severity }: DefinitionGap): boolean => severity === 
 export const countMissing = (gaps: readonly DefinitionGap[]): number => gaps.filter(isMissing).length
 
 /**
- * Adds the data backups that were lost since the definition was saved to its gaps. Missing items come first.
+ * Lists the items that a cluster definition lacks. This includes data backups that were lost after the
+ * definition was saved. Items marked as missing come first.
  * @param backups the backups at the definition's destination
  */
 export function findGaps(

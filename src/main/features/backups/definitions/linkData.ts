@@ -21,7 +21,10 @@ interface LinkInput {
   readonly backups: readonly StoredBackup[]
 }
 
-/** Data that this run could not back up is linked to its newest earlier backup, and counts as missing. */
+/**
+ * Adds references to the data backups to a cluster definition. If a volume or database could not be backed
+ * up this time, its most recent earlier backup is used. The item is still reported as missing.
+ */
 export function linkData({
   plan,
   services,
@@ -38,7 +41,8 @@ export function linkData({
     ...plan.excluded.map((name) =>
       note('data', name, `${name} is excluded by label.`, 'It is empty after a restore.'),
     ),
-    // An anonymous volume does not outlive its task either, so a rebuild does not depend on it.
+    // Rebuilding the cluster does not require anonymous volumes, because their data is lost whenever a task is
+    // replaced anyway.
     ...plan.unsupported.map((mount) =>
       (mount.kind === 'anonymous' ? note : missing)(
         'mount',

@@ -41,7 +41,10 @@ export function describeDefinition(
   ]
 }
 
-/** Assumes that the next definition is complete, which is the case that deletes the most definitions. */
+/**
+ * Predicts which definitions the next backup deletes. Assumes that the next definition is complete, because
+ * retention then deletes the most.
+ */
 export async function predictExpiredDefinitions(
   action: BackupAction,
   context: ActionContext<BackupTools>,

@@ -15,7 +15,10 @@ import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 import { isAbandoned, scratchLabel, scratchLabels, scratchName } from '../scratchContainers.ts'
 import { findImage } from './saveImages.ts'
 
-/** A service's own image is never used for the reader, because that image would see the secrets of other stacks. */
+/**
+ * The image of the temporary service that reads secrets. Never use an application's image for this, because
+ * it would get access to the secrets of other stacks.
+ */
 export const READER_IMAGE = 'busybox:stable'
 const READER_LIFETIME_SECONDS = 900
 const START_TIMEOUT_MS = 120_000
@@ -44,12 +47,13 @@ async function listTasks(
   return parseList(raw, about).map((each) => parseRecord(taskRecord, each, about))
 }
 
-/** Returns base64 values by secret ID. `problem` explains why any others could not be read. */
+/** Returns the base64-encoded values by secret ID. If some secrets could not be read, `problem` explains why. */
 export async function readSecretValues(secrets: readonly SavedObject[], context: ActionContext) {
   const values = new Map<string, string>()
   const unread = (): SavedObject[] => secrets.filter(({ id }) => !values.has(id))
   const readFrom = (tasks: readonly TaskRecord[]): Promise<void> => {
-    // During an update, a task can have an older secret at the same path, so the service's spec cannot be used.
+    // Read the secret mounts from the tasks, not from the service spec. During an update, a task can still have
+    // an older secret at the same path.
     const mounts = tasks
       .filter(({ Status }) => Status.State === 'running')
       .flatMap((task) => (task.Spec.ContainerSpec?.Secrets ?? []).map((use) => ({ ...use, task })))
@@ -94,7 +98,10 @@ async function readFile(
   return null
 }
 
-/** Mounts the secrets in a temporary service. This covers unused secrets, stopped services and images without `cat`. */
+/**
+ * Mounts the secrets in a temporary service to read them. This works even if a secret is unused, its service
+ * is stopped, or the service's image has no `cat`.
+ */
 async function withReader(
   secrets: readonly SavedObject[],
   read: (tasks: readonly TaskRecord[]) => Promise<void>,
@@ -134,7 +141,8 @@ async function withReader(
     },
   }
   try {
-    // An aborted request could still create the service after the cleanup, so `signal` is not passed.
+    // Do not pass `signal`. If the request were aborted, Docker could still create the service after the cleanup
+    // has run.
     await engineRequest(
       engine,
       { method: 'POST', path: '/services/create', body, about: `service ${name}` },
@@ -154,7 +162,8 @@ async function withReader(
       )
     await read([task])
   } finally {
-    // If this fails, the task exits on its own, and a backup after the next start removes the service.
+    // Ignore a failed removal, because the task exits on its own. After Swarmdeck restarts, the next backup
+    // removes the leftover service.
     await removeService(engine, name, AbortSignal.timeout(REQUEST_TIMEOUT_MS)).catch(() => {})
   }
 }

@@ -1,4 +1,5 @@
-// Reads the Docker objects of a cluster definition. Live specs cover stacks that were deployed with any tool.
+// Reads the Docker objects for a cluster definition. The specs come from the running swarm, so it does not
+// matter which tool deployed a stack.
 import { z } from 'zod'
 import type {
   ClusterDefinition,
@@ -110,7 +111,8 @@ export async function readSwarm(stack: string | null, context: ActionContext): P
   const unlistedIds = [...new Set(networkIds)].filter((id) => !listed.some((each) => each.id === id))
   const configIds = services.flatMap((each) => pluck(containerField(each, 'Configs'), 'ConfigID'))
   return {
-    // A node that rejoins leaves a down entry with the same hostname, and lookups by hostname take the first match.
+    // The order matters, because lookups by hostname use the first match. A node that rejoined the swarm is
+    // listed twice, and its old entry is down.
     nodes: [...state.nodes.values()]
       .sort((a, b) => Number(b.state === 'ready') - Number(a.state === 'ready'))
       .map(({ id, hostname, role, availability, address, os, architecture, labels }) => ({

@@ -51,7 +51,8 @@ async function isFromRegistry(
   const repository = toFamiliarImage(image).replace(/:[^:/]*$/, '')
   const digests = RepoDigests.filter((each) => each.startsWith(`${repository}@`))
   if (!digests.includes(`${repository}@${Id}`)) return digests.length > 0
-  // The containerd image store also gives a digest to images that were never pushed, so only the registry can tell.
+  // Query the registry to find out whether it has the image. A digest is no proof, because the containerd
+  // image store also assigns digests to images that were never pushed.
   const signal = AbortSignal.any([context.signal, AbortSignal.timeout(LOOKUP_TIMEOUT_MS)])
   const auth = (await context.tools.logins(image)) ?? undefined
   return resolveImage(context.engine, image, auth, signal).then(
@@ -100,7 +101,8 @@ export async function saveImages(
     if (image === '' || (!isOnlyInSwarm && image.includes('@'))) continue
     const names = users.map(({ name }) => name)
     const subject = `The image of ${formatList(names)}`
-    // Another node can have a different image with the same tag, so it is used only if the service has no task.
+    // Take the image from a node that runs the service, because other nodes can have a different image with the
+    // same tag. Use other nodes only if the service has no task.
     const taskNodeIds = new Set(users.flatMap(({ nodeIds }) => nodeIds))
     const candidates = readyIds.filter((id) => isOnlyInSwarm || taskNodeIds.size === 0 || taskNodeIds.has(id))
     const found = await findImage(image, candidates, context)

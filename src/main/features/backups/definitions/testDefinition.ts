@@ -1,4 +1,5 @@
-// Tests whether a cluster definition and its data backups are enough for a rebuild. Uses only the destination.
+// Tests whether a cluster could be rebuilt from a saved definition and its data backups. The test reads only
+// from the backup destination.
 import { AppError } from '../../../../shared/errors.ts'
 import { isUsable } from '../../../../shared/model/backup.ts'
 import type { ClusterDefinition } from '../../../../shared/model/clusterDefinition.ts'

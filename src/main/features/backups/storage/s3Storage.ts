@@ -11,7 +11,10 @@ type Bucket = Extract<BackupLocation, { kind: 's3' }>
 
 const MIB = 2 ** 20
 const MAX_PARTS = 10_000
-/** With 10,000 parts, this size allows a 312 GiB upload. One part at a time is held in memory. */
+/**
+ * S3 allows 10,000 parts per upload, so this part size allows 312 GiB. Only one part at a time is held in
+ * memory.
+ */
 const MIN_PART_BYTES = 32 * MIB
 const MAX_PART_BYTES = 512 * MIB
 /** The data may be this many times larger than expected. */
@@ -22,7 +25,10 @@ const GROWTH_FACTOR = 4
  */
 const ABANDONED_AFTER_MS = 7 * 24 * 60 * 60_000
 
-/** Cloudflare R2 requires one size for all parts but the last, so the size is chosen before the upload starts. */
+/**
+ * Chooses the part size before the upload starts. Cloudflare R2 requires all parts except the last to have
+ * the same size.
+ */
 export const choosePartBytes = (expectedBytes: number): number =>
   Math.min(
     MAX_PART_BYTES,
@@ -194,7 +200,8 @@ async function* splitIntoParts(
   for await (const chunk of data) {
     let rest = chunk
     while (rest.length > 0) {
-      // Yield a full part only when more data follows, since it could otherwise be the last part.
+      // Do not yield a full part until more data arrives. Before that, it is unknown whether this is the last
+      // part.
       if (filled === partBuffer.length) {
         yield { piece: partBuffer, isLast: false }
         filled = 0

@@ -136,7 +136,10 @@ function managerOf(pem: string): { readonly node: string; readonly swarmId: stri
   return { node, swarmId }
 }
 
-/** Falls back to the list of known managers if the node joined without an advertise address. May be empty. */
+/**
+ * Returns the node's advertise address. If the node joined without one, looks it up in the list of known
+ * managers. Returns an empty string if the address is unknown.
+ */
 function addressOf(addresses: string, managers: string, node: string): string {
   const own = parseSavedAddresses(addresses)?.advertise ?? ''
   if (own !== '') return hostOf(own)

@@ -1,5 +1,6 @@
-// Stores unlock keys. An autolocked backup can only be restored with the key that was current when it was made, so each
-// backup keeps a copy of that key even if the key is rotated, autolock is turned off or the swarm is deleted.
+// Stores unlock keys. With autolock, restoring a backup requires the key that was current when the backup
+// was made. A copy of that key is therefore stored for each backup. The copy remains even if the key is
+// rotated, autolock is turned off or the swarm is deleted.
 import type { Backup } from '../../../../shared/model/swarm.ts'
 import type { Log } from '../../../core/deps.ts'
 import { owners, type Secrets } from '../../../core/store/secrets.ts'
@@ -21,7 +22,10 @@ export interface UnlockKeys {
   clearFallbacks(swarmId: string): void
   /** Deletes the swarm's unlock keys, except for the copies needed to restore its backups. Never throws. */
   retire(swarmId: string): Promise<void>
-  /** Deletes the swarm's unlock keys, and any copy of the current key that is stored for a backup. */
+  /**
+   * Deletes the swarm's unlock keys. Unlike `retire`, this also deletes the copies of the current key that are
+   * stored for backups.
+   */
   forget(swarmId: string): Promise<void>
   /** The connection's last known swarm ID. Needed because a locked node does not report it. */
   lastSwarm(connectionId: string): string | null
@@ -49,7 +53,10 @@ export function createUnlockKeyStore({ secrets, backups, lastSwarm, log }: Unloc
   const current = (swarmId: string): string | null => secrets.get(owners.swarm(swarmId))
   const lockedBackups = async (swarmId: string): Promise<string[]> =>
     (await backups.list()).filter((each) => each.autolock && each.swarmId === swarmId).map(({ id }) => id)
-  /** Skips backups that already have a stored unlock key, because they were made with that key. */
+  /**
+   * Stores the swarm's unlock key for each of its backups. A backup that already has a key is skipped, because
+   * it was made with that key.
+   */
   async function copyKeyToBackups(swarmId: string): Promise<void> {
     for (const id of await lockedBackups(swarmId)) secrets.copy(owners.swarm(swarmId), owners.backup(id))
   }
@@ -115,7 +122,8 @@ export function createUnlockKeyStore({ secrets, backups, lastSwarm, log }: Unloc
         try {
           await secrets.save(owners.backup(backup.id), 0, key)
         } catch (error) {
-          // Only warn. The backup is valid, and the unlock key is copied for it later, before the key is rotated or deleted.
+          // Log a warning instead of failing, because the backup is valid. Swarmdeck tries again to store the key for
+          // this backup before the key is rotated or deleted.
           log('warn', 'Could not save the unlock key for a backup', {
             backup: backup.id,
             error: String(error),

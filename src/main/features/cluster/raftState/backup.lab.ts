@@ -32,8 +32,8 @@ describe.skipIf(!canStartLab)('a Raft backup, on the lab', () => {
       () => false,
     )
   /**
-   * The node list shows a manager as reachable before that manager knows its own role, and its return can
-   * trigger a leader election.
+   * Waits until a restarted manager is usable. The node list is not enough, because it shows the manager as
+   * reachable before the manager knows its own role. A returning manager can also trigger a leader election.
    */
   const waitForManager = (node: string): Promise<number> =>
     eventually(async () => {
@@ -178,7 +178,8 @@ describe.skipIf(!canStartLab)('a Raft backup, on the lab', () => {
 
   it('is refused for a worker, and for a manager that the quorum needs', async () => {
     await docker('node1', 'node', 'demote', 'node3')
-    // Only preview here: until the demotion takes effect, running the action would start a backup.
+    // Use the preview instead of the action. If the demotion has not taken effect yet, the action would start a
+    // backup.
     await eventually(async () => {
       await expect(
         swarmdeck.preview(connection, { kind: 'swarm.backup', node: 'node3' }),

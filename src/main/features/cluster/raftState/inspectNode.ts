@@ -64,7 +64,10 @@ export function parseInspection(rootDir: string, output: string): RaftMachine {
   }
 }
 
-/** Always false for a worker certificate. `clock` is the node's time in Unix seconds, which is what Docker uses. */
+/**
+ * Whether a manager's certificate has expired. Returns false for a worker's certificate.
+ * @param clock the node's time in Unix seconds, because Docker checks expiry against that clock
+ */
 export function isExpired(pem: string, clock: number): boolean {
   try {
     const { subject, validTo } = new X509Certificate(pem)

@@ -25,8 +25,9 @@ export interface Job {
 }
 
 /**
- * How long a node waits for a commit before rolling back. It exceeds Swarmdeck's timeout for Docker to start, so
- * it expires only if Swarmdeck has exited or cannot reach the node.
+ * How long a node waits for Swarmdeck to commit a change before rolling it back. This is longer than
+ * Swarmdeck waits for Docker to start. The time therefore runs out only if Swarmdeck has exited or cannot
+ * reach the node.
  */
 export const TRIAL_SECONDS = 300
 
@@ -39,10 +40,11 @@ checksum() {
 `
 
 /**
- * Docker restarts standalone containers only if they have a restart policy. Running ones are therefore recorded
- * in `plain/` before each stop and started afterward. This runs in the background and outlives the job, because a
- * container on an overlay network cannot start until the node is unlocked and has rejoined. Records are never
- * removed, because a container can start between the listing and a second stop.
+ * Shell functions that restart standalone containers, because Docker restarts only containers with a restart
+ * policy. The running containers are recorded in `plain/` each time before Docker stops. They are started
+ * again by a background process that outlives the job. That is necessary because a container on an overlay
+ * network cannot start until the node is unlocked and has rejoined the swarm. Entries in `plain/` are never
+ * removed, because a container could start after the listing but before Docker stops a second time.
  */
 const standaloneContainerFunctions = String.raw`
 own_docker() {
@@ -84,7 +86,8 @@ const sensitiveFiles = 'swarm new archive new.key old.key tried'
  * On failure, it is `failed REASON` once Docker is running again, or `down REASON` if Docker does not start.
  *
  * The `down` file exists until the node is back to normal. If it exists without a running job, call `rescue`.
- * A trial is decided atomically by renaming the `trial` file to either `kept` or `undone`.
+ * The trial period ends with an atomic rename of the `trial` file: to `kept` for a commit, or to `undone`
+ * for a rollback.
  */
 export const jobScript = ({ rootDir, service, change, undo, after, trial }: Job): string => String.raw`
 dir=$2; root=${shellQuote(rootDir)}

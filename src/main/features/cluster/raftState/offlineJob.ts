@@ -16,7 +16,10 @@ const REQUEST_TIMEOUT_MS = 60_000
 /** In these phases, Docker is running again and the change is permanent. */
 const committedPhases: ReadonlySet<JobStatus['phase']> = new Set(['started', 'packing', 'packed'])
 
-/** `running` means that the job was stopped or failed, and Docker is running without the change. */
+/**
+ * The result `running` refers to Docker, not to the job. It means that the job was canceled or failed, and
+ * Docker is running without the change.
+ */
 export type JobResult =
   | { readonly kind: 'reached'; readonly status: JobStatus }
   | { readonly kind: 'running'; readonly error: AppError | null }
@@ -31,7 +34,7 @@ export class OfflineJob {
   /** The node reported that Docker failed to start. */
   #failedToStart = false
   #stopRequested = false
-  /** Docker is running with the change, but the node rolls it back unless it is committed. */
+  /** True while the change is applied but not yet committed. Without a commit, the node rolls the change back. */
   #awaitingCommit = false
   #isCommitted = false
 
@@ -128,7 +131,7 @@ export class OfflineJob {
     }
   }
 
-  /** Waits until Docker is running again. Resends the stop request if there was one. */
+  /** Waits until Docker is running again. If the job was told to stop earlier, sends that request again. */
   async *waitForDocker(signal: AbortSignal): AsyncGenerator<StepProgress, JobResult> {
     const workDir = this.#workDir
     if (workDir === null || !this.#isPending) return { kind: 'running', error: null }
@@ -164,8 +167,8 @@ export class OfflineJob {
   }
 
   /**
-   * Deletes the working directory unless Docker may still be down. Returns false if it remains, in which case
-   * the node deletes it after 15 minutes.
+   * Deletes the working directory, unless Docker may still be stopped. Returns false if the directory was not
+   * deleted. The node then deletes it automatically after 15 minutes.
    */
   async *close(signal: AbortSignal): AsyncGenerator<StepProgress, boolean> {
     const workDir = this.#workDir

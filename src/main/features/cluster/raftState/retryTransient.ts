@@ -20,7 +20,10 @@ const isTransient = (error: unknown): boolean =>
       'nodeLink.otherMachine',
     ].includes(error.code))
 
-/** `work` must be idempotent. Throws a non-transient error, the last error on timeout, or the abort reason. */
+/**
+ * Retries `work` after transient errors, so `work` must be idempotent. Other errors are thrown immediately.
+ * On timeout, the last error is thrown. If the signal aborts, its reason is thrown.
+ */
 export async function* retryTransient<T>(
   work: (signal: AbortSignal) => Promise<T>,
   { signal, limitMs }: { readonly signal: AbortSignal; readonly limitMs: number },

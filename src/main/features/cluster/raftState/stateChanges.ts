@@ -29,7 +29,7 @@ export const changes = {
   sum=$(checksum "$dir/archive") || return 1
   say "packed $sum $(wc -c <"$dir/archive" | tr -d ' ')"`,
   },
-  /** Replaces the state with `new/swarm` and renames the old one. An empty folder counts as no state. */
+  /** Replaces the swarm directory with `new/swarm`. The old directory is renamed and kept, unless it is empty. */
   replace: (savedAs: string) => ({
     change: String.raw`
   [ ! -e "$root/${savedAs}" ] || return 1
@@ -44,8 +44,9 @@ export const changes = {
   /** Reverts `replace`. Must run in the same working directory. */
   putBack: (savedAs: string) => ({ change: undoReplace(savedAs), undo: ':', after: 'rm -rf "$dir/tried"' }),
   /**
-   * Prepares a manager for a forced new cluster. `locked` replaces its node key with `new.key`. `outside` starts
-   * Docker outside the swarm, with the Raft state still on disk.
+   * Prepares a manager for forcing a new cluster. If `locked` is true, the node key is replaced with
+   * `new.key`. If `outside` is true, Docker starts without rejoining the swarm, but the Raft state stays on
+   * disk.
    */
   ready: ({ locked, outside }: { readonly locked: boolean; readonly outside: boolean }) => ({
     change: `${outside ? detachFromSwarm : ''}${locked ? installDecryptedKey : ''}`,

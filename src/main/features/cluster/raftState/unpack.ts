@@ -31,7 +31,10 @@ export async function unpackedBytes(bytes: AsyncIterable<Uint8Array>, signal: Ab
   return total
 }
 
-/** Unpacks `archive` into `new` in the working directory. Throws `backup.damaged` unless it is a manager's state. */
+/**
+ * Unpacks the file `archive` into the folder `new` in the working directory. Throws `backup.damaged` if the
+ * archive does not contain a manager's swarm state.
+ */
 export async function unpack(workDir: WorkDir, signal: AbortSignal): Promise<void> {
   const output = await workDir.run(
     String.raw`
@@ -70,8 +73,9 @@ export interface AdaptedState extends Pick<SavedAddresses, 'listen' | 'dataPath'
 }
 
 /**
- * Decrypts the node key and removes docker-state.json, so that Docker starts outside the swarm, ready for a forced
- * new cluster. Otherwise, it would contact the current managers or reject an expired certificate.
+ * Prepares an unpacked backup for forcing a new cluster. Decrypts the node key and removes
+ * docker-state.json, so that Docker starts without joining the swarm. If that file remained, Docker would
+ * contact the current managers or reject an expired certificate.
  * Throws `input.invalid` if the key is missing, or `swarm.unlockKeyWrong`.
  */
 export async function adaptState(

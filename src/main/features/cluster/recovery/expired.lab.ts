@@ -1,5 +1,5 @@
-// Managers on which Docker responds but the swarm component does not run. A restart fixes one of them. The
-// other has an expired certificate, and needs a forced new cluster or a restore.
+// Tests the recovery of two managers on which Docker responds but swarm mode is not running. A restart fixes
+// the first manager. The second has an expired certificate, so it needs a forced new cluster or a restore.
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -21,7 +21,10 @@ mkdir -p /root/ca/db && cd /root/ca
 openssl ecparam -name prime256v1 -genkey -noout | openssl pkcs8 -topk8 -nocrypt -out ca.key
 openssl req -x509 -new -key ca.key -subj /CN=swarm-ca -days 3650 -out ca.crt
 docker swarm ca --rotate --quiet --ca-cert ca.crt --ca-key ca.key`
-/** Replaces the node's certificate with one for the key in `node.pem` that expired two seconds ago. */
+/**
+ * Replaces the node's certificate with a certificate that expired two seconds ago. It is issued for the key
+ * in `node.pem`.
+ */
 const signExpiredCertificateScript = `set -e
 cd /root/ca
 grep -v : node.pem | sed '/^$/d' >node.key

@@ -37,7 +37,7 @@ const known: KnownNode[] = [1, 2, 3, 4].map((number) => ({
 }))
 const { signal } = new AbortController()
 const hostWith = (engine: Engine | AppError) => fakeHost({ engine, run: () => ({}) })
-/** Fails if the code calls `host`, which would retry rejected credentials on every poll. */
+/** Makes the test fail if `host` is called. That method would retry rejected credentials on every poll. */
 const withoutLoginRetry = (links: ReturnType<typeof fakeNodeLinks>) => ({
   ...links,
   host: () => Promise.reject(new Error('a rejected login must not be retried')),

@@ -72,8 +72,9 @@ export async function readRecovery(deps: RecoveryDeps, signal: AbortSignal): Pro
 }
 
 /**
- * Returns the name of another manager that reports a leader, or null. A locked or partitioned node cannot know
- * this itself, and forcing a new cluster on it would split the swarm in two.
+ * Returns the name of another manager that reports a leader, or null if there is none. A locked or
+ * partitioned node cannot tell whether the swarm still has a leader. If a leader exists, forcing a new
+ * cluster on that node would split the swarm in two.
  */
 export async function findManagerWithLeader(
   { connection, engine, nodeLinks, unlockKeys }: Omit<RecoveryDeps, 'backups'>,
@@ -205,7 +206,10 @@ function describeConnectedManager(
   }
 }
 
-/** Matches by connection name if the swarm ID is unknown. An unreadable backups folder must not block recovery. */
+/**
+ * Finds the swarm's newest backup. If the swarm ID is unknown, backups are matched by connection name. Read
+ * errors are ignored, because they must not block recovery.
+ */
 async function newestBackup({ backups, connection }: RecoveryDeps, swarmId: string): Promise<Backup | null> {
   const all = await backups.list().catch(() => [])
   return (
@@ -224,7 +228,10 @@ export interface ManagerRef {
 
 /** Allows time to try several ways of connecting to the manager, one after another. */
 const CONNECT_TIMEOUT_MS = 15_000
-/** Docker takes up to 20 s to respond while it looks for a leader, so a manager that times out is reported as running. */
+/**
+ * A manager that exceeds this timeout is still reported as running. Docker can take up to 20 s to respond
+ * while it looks for a leader.
+ */
 const RESPONSE_TIMEOUT_MS = 5000
 
 /** Checks a manager's host, Docker daemon and swarm state. Throws only if the signal aborts. */

@@ -154,7 +154,10 @@ function describeQuorumGain({ managers, quorum }: RecoveryContext): string {
   return `With this node, ${up} of ${managers.length} managers are up; quorum requires ${needed}.`
 }
 
-/** The other managers have quorum without this node, so forcing a new cluster here would override them. */
+/**
+ * Returns the recovery step for a node that is cut off from the other managers. They still have quorum, so
+ * forcing a new cluster on this node would override them.
+ */
 function partitionStep({ managers, name, connected }: RecoveryContext, leaderIndex: number): RecoveryStep {
   const expired = managers[0]?.state === 'expired' ? `${managers[0].detail}. ${wrongClockHint} ` : ''
   const { name: other, address } = managers[leaderIndex] ?? { name: 'another manager', address: '' }

@@ -49,7 +49,7 @@ const cpuIn = async (history: History): Promise<number[]> => {
 it('survives a restart and is deleted with its connection', async () => {
   const first = open()
   add(first, 40)
-  // Wait for the worker, because `close` gives up if a busy computer has not started it yet.
+  // Wait until the worker thread has started. On a busy computer, `close` could otherwise time out.
   await cpuIn(first)
   await first.close()
   expectMode(join(folder, 'swarmdeck.metrics.db'), 0o600)

@@ -11,7 +11,10 @@ import {
   type Subject,
 } from './series.ts'
 
-/** A time range of one series. `values` holds all time slots of the first metric, then of the next. NaN marks a gap. */
+/**
+ * A time range of one series. `values` is grouped by metric: all values of the first metric come before all
+ * values of the second. NaN marks missing data.
+ */
 export interface Block {
   readonly grain: number
   readonly start: number
@@ -25,7 +28,10 @@ export interface StoredBlock extends Block {
 export interface BlockFile {
   /** The subject's blocks that end after `from`. */
   read(connectionId: string, subject: Subject, grain: number, from: number): StoredBlock[]
-  /** A gap in a block does not overwrite the stored value, which another process or an earlier run may have written. */
+  /**
+   * Missing values in a block do not overwrite stored values. Another process or an earlier run may have
+   * written those values.
+   */
   write(connectionId: string, blocks: readonly StoredBlock[]): void
 }
 
@@ -188,7 +194,8 @@ export class HistoryStore {
   }
 
   #evictOld(now: number): void {
-    // A written block is evicted once its period is over. Other blocks stay for another hour.
+    // Evict a block that is saved to disk as soon as its time range ends. Keep an unsaved block for another
+    // hour.
     const isOld = ({ grain, start, isDirty }: OpenBlock): boolean => {
       const resolution: Resolution | undefined = resolutions[grain]
       if (resolution === undefined) return true

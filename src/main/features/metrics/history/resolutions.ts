@@ -1,4 +1,5 @@
-// History resolutions: 10 seconds for an hour, 1 minute for two days, and 15 minutes for a month.
+// Defines the resolutions of the metrics history. 10-second samples are kept for an hour, 1-minute samples
+// for two days, and 15-minute samples for a month.
 import type { MetricsRange } from '../../../../shared/model/metrics.ts'
 
 const SECOND_MS = 1000
@@ -27,7 +28,10 @@ export const blockMs = ({ slotMs, slots }: Resolution): number => slotMs * slots
 /** `lately` and `week` are used to preview alert rules, at full resolution to catch short peaks. */
 export type HistoryRange = MetricsRange | 'lately' | 'week'
 
-/** For each range: its length, the step between points, and its resolutions. A coarser resolution fills gaps. */
+/**
+ * Defines the duration, the interval between points, and the resolutions of each range. If a resolution has
+ * no data for a point, a coarser resolution is used.
+ */
 export const ranges: Readonly<
   Record<
     HistoryRange,

@@ -4,7 +4,10 @@
 export const measures = ['cpu', 'memory', 'networkIn', 'networkOut', 'disk'] as const
 export type Measure = (typeof measures)[number]
 
-/** How many measures each kind stores. Tasks are numerous, so they store only what their charts show. */
+/**
+ * The number of metrics stored for each kind of series. There are many tasks, so only the metrics in the
+ * task charts are stored for them.
+ */
 export const measureCounts: Readonly<Record<SeriesKey['kind'], number>> = { node: 5, service: 4, task: 2 }
 
 /**

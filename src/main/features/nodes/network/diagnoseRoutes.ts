@@ -9,7 +9,10 @@ import { readRules } from './firewall/readRules.ts'
 import type { StartedProbers } from './startProbers.ts'
 import { probeRoutes, type ProbeResult, type NetworkRoute } from './probeRoutes.ts'
 
-/** Maximum number of nodes whose firewall rules are read. Receivers come first, as they are the likeliest cause. */
+/**
+ * The maximum number of nodes whose firewall rules are read. Receiving nodes are read first, because their
+ * firewalls are the most likely cause of lost packets.
+ */
 const MAX_FIREWALLS_READ = 12
 
 export interface RouteDiagnosis<R> {

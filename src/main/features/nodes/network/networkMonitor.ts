@@ -214,7 +214,10 @@ export class NetworkMonitor {
   }
 }
 
-/** Broken routes are retested early, unless one of their nodes could not take part in the test. */
+/**
+ * Returns the delay until the next test. A broken route shortens the delay, unless one of its nodes could
+ * not take part in the last test.
+ */
 function getRetestDelayMs(latest: NetworkTest | null): number {
   const untestedIds = new Set(latest?.nodes.flatMap(({ id, untested }) => (untested === '' ? [] : [id])))
   const broken = latest?.broken.filter(({ from, to }) => !untestedIds.has(from) && !untestedIds.has(to)) ?? []

@@ -34,7 +34,8 @@ function fakeProbers(
           if (!isBlocked(id, address)) counts.set(address, (counts.get(address) ?? 0) + times)
           return true
         },
-        // Nothing is listening. Refusals by the kernel are counted, but those by a firewall are not.
+        // Simulates a port on which nothing is listening. The kernel counts the connections that it refuses, but not
+        // those that a firewall rejects.
         connect: async (_port, addresses) => {
           for (const address of addresses)
             if (!isBlocked(id, address)) refused.set(address, (refused.get(address) ?? 0) + 1)

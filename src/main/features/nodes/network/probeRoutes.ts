@@ -141,7 +141,10 @@ export function toBatches<R extends NetworkRoute>(routes: readonly R[]): R[][] {
   return batches.map((batch) => batch.ways)
 }
 
-/** Tests TCP routes in parallel. Retries refused connections while reading kernel counters, to tell a closed port from a firewall. */
+/**
+ * Tests TCP routes in parallel. A refused connection can mean a closed port or a firewall. To find out
+ * which, the connection is retried while reading the receiver's kernel counters.
+ */
 async function probeTcpRoutes<R extends NetworkRoute>(
   probers: Probers,
   routes: readonly R[],
@@ -186,7 +189,8 @@ async function probeTcpRoutes<R extends NetworkRoute>(
   const refused = routes.filter((route) => results.get(route)?.state === 'refused')
   for (const entries of Map.groupBy(refused, ({ port }) => port).values()) {
     const counted = await countKernelRefusals(entries)
-    // Retest routes individually only if some, but not all, connections reached the node. Tolerate a miscount of one.
+    // If only some connections reached a node, its counter does not show which ones. Retest those routes one at
+    // a time. The counter may be off by one.
     const ambiguousRoutes = [...Map.groupBy(entries, ({ to }) => to)].flatMap(([to, inbound]) => {
       const count = counted.get(to) ?? 0
       if (count < CONNECTIONS_PER_ROUTE * inbound.length - 1) return count > 1 ? inbound : []

@@ -141,7 +141,8 @@ function toProbeOutcome(
   cause: PacketLossCause | undefined,
 ): Partial<ReachProbe> {
   const { state = 'unable', sent = 0, arrived = 0, latencyMs = null } = tried ?? {}
-  // These packets reached the server, and the setup adds the sender to Swarmdeck's rules before it joins.
+  // Packets that Swarmdeck's own firewall rules dropped did reach the server. Setup adds the sender to those
+  // rules before the sender joins the swarm.
   const isAllowedBySetup =
     target.facts.hasPortRules === true && cause?.place.includes(restrictionChain) === true
   if (state === 'open' || state === 'closed' || isAllowedBySetup)

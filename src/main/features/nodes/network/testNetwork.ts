@@ -12,7 +12,10 @@ export interface NetworkTestOptions {
   readonly nodes: readonly Pick<NetworkNode, 'id' | 'name' | 'address' | 'manager'>[]
   readonly host: (nodeId: string, signal: AbortSignal) => Promise<Host>
   readonly dataPathPort: number
-  /** Tests all ports and pairs. Otherwise tests only the data path, on a sample of pairs in large swarms. */
+  /**
+   * If true, all ports are tested between all node pairs. If false, only the data path port is tested, and
+   * large swarms use a sample of the pairs.
+   */
   readonly isFull: boolean
   /** The previous test result. Its broken routes are always retested. */
   readonly previous: NetworkTest | null

@@ -82,7 +82,10 @@ export async function runOnNodes<N extends Pick<SwarmNode, 'id' | 'hostname'>>(
   return failures
 }
 
-/** Removes servers from the ready nodes' lists. A server that has rejoined as another node stays allowed. */
+/**
+ * Removes servers from the firewall allow list of each ready node. A server stays allowed if it has rejoined
+ * the swarm as a new node.
+ */
 export function revokeServers(
   addresses: readonly string[],
   remaining: readonly Pick<SwarmNode, 'id' | 'hostname' | 'state' | 'address' | 'manager'>[],

@@ -25,7 +25,8 @@ export async function applyRestriction(
   const runId = randomUUID()
   const seconds = getTrialSeconds(plan.ready.length)
   const log = (text: string): void => report(text, [text])
-  // These commands cannot be canceled, so that an undo never overtakes the change that it reverts.
+  // Do not allow canceling these commands. A canceled command could still take effect after the undo that
+  // should revert it.
   const runOnTargets = (...command: ScriptCommand) =>
     runOnNodes(targets, getHost, (host, deadline) => runFirewallScript(host, command, deadline))
   const test = () => runTest(plan, getHost, AbortSignal.any([signal, AbortSignal.timeout(seconds * 1000)]))
@@ -77,7 +78,10 @@ export async function applyRestriction(
   return skipped.length === 0 ? summary : `${summary}; not changed: ${describeFailures(skipped)}`
 }
 
-/** The result is not stored, because a failure of temporary rules must not raise an alert. */
+/**
+ * Runs the network test without storing the result. A failure that the temporary firewall rules cause must
+ * not raise an alert.
+ */
 async function runTest(
   { ready, dataPathPort }: RestrictionPlan,
   host: GetNodeHost,

@@ -1,5 +1,6 @@
-// Decides whether a firewall lets a new connection from an unknown address through. If a rule has a condition that
-// is not understood, both outcomes are followed, so a port counts as closed only if every path drops the packet.
+// Decides whether a firewall accepts a new connection from an unknown address. If a rule has an unsupported
+// condition, it is evaluated both as matching and as not matching. A port counts as closed only if the
+// packet is dropped in every case.
 
 export interface Packet {
   readonly family: 4 | 6

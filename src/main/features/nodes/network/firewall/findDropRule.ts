@@ -64,7 +64,10 @@ export function findDropRule(
   }
 }
 
-/** Scores one point each for naming the port and the peer. Returns null if the rule is for other traffic. */
+/**
+ * Scores how well a firewall rule matches the dropped packets. It gets one point if it names the port and
+ * one if it names the peer. Returns null if the rule applies to other traffic.
+ */
 function scoreRule(rule: string, { port, peer, direction }: DroppedPackets): number | null {
   const ports = [...rule.matchAll(/dports? (?:\{ )?(\d[\d:-]*(?:, ?\d[\d:-]*)*)/g)].flatMap(([, list = '']) =>
     list.split(','),

@@ -1,4 +1,5 @@
-// Builds fixes for blocked routes: one per node, direction and port, covering all blocked peers.
+// Builds firewall fixes for blocked routes. There is one fix for each combination of node, direction and
+// port. Each fix covers all blocked peers.
 import type { Remedy } from '../../../../../shared/model/machineCheck.ts'
 import { getPersistCommands } from './persistRules.ts'
 import { getOpenPortCommands } from './openPort.ts'

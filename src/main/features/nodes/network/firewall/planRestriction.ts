@@ -54,7 +54,8 @@ export async function planRestriction(
     getHost,
     async (host, deadline, { id }) => {
       lists.set(id, await readAllowList(host, deadline))
-      // All addresses are allowed, because Docker does not report which one a node uses for overlay traffic.
+      // Allow every address of the node, because Docker does not report which address the node uses for overlay
+      // traffic.
       addresses.set(id, await readServerAddresses(host, deadline))
     },
     signal,
@@ -85,7 +86,8 @@ export async function planRestriction(
       'host.rootNeeded',
       `Swarmdeck cannot change the firewall of ${describeFailures(skipped)}.`,
     )
-  // The managers' lists take precedence, so that a worker cannot open the other nodes to a subnet.
+  // Prefer the allow lists that are stored on managers. Otherwise an edited list on a worker could open all
+  // other nodes to a subnet.
   const managerLines = ready.flatMap(({ id, role }) => (role === 'manager' ? (lists.get(id) ?? []) : []))
   const saved = [
     ...new Set(managerLines.length > 0 ? managerLines : [...lists.values()].flatMap((list) => list ?? [])),

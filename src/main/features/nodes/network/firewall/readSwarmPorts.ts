@@ -1,4 +1,5 @@
-// Finds the swarm ports that a server's firewall leaves open to every address. A provider's firewall is not visible.
+// Finds the swarm ports that a server's firewall leaves open to every address. A cloud provider's firewall
+// cannot be detected from the server.
 import type { Host } from '../../../../core/hosts/host.ts'
 import { swarmPorts } from '../testNetwork.ts'
 import { parseAllowList, parseLine, readAllowList } from './allowList.ts'

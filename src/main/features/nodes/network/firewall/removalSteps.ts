@@ -19,7 +19,10 @@ import {
 type NodeHosts = Pick<ActionTools, 'nodeHost'>
 const CHECK_TIMEOUT_MS = 5000
 
-/** Checks only the connected manager and the node, so that a removal does not connect to every node. */
+/**
+ * Whether Swarmdeck's firewall rules are installed. Checks only the connected manager and the node being
+ * removed, to avoid connecting to every node.
+ */
 export async function hasRestrictedPorts(
   node: SwarmNode,
   reachability: NodeReachability | null,
@@ -36,7 +39,10 @@ export async function hasRestrictedPorts(
   return results.some((result) => result.status === 'fulfilled' && result.value !== null)
 }
 
-/** A server that is still in a swarm keeps its rules. Returns whether rules were removed. */
+/**
+ * Removes Swarmdeck's firewall rules, unless the server is still in a swarm. Returns true if rules were
+ * removed.
+ */
 export async function removeRulesAfterLeave(host: Host, signal: AbortSignal): Promise<boolean> {
   if ((await readAllowList(host, signal)) === null) return false
   if ((await readMembership(await host.engine(signal), signal)).state !== 'inactive') return false

@@ -1,12 +1,12 @@
-// The script that restricts the swarm ports on a node. It is stored on the node, so that the rules are loaded at
-// boot and an unconfirmed change is undone even if Swarmdeck has crashed.
+// Defines the script that restricts the swarm ports on a node. The script is stored on the node, so that it
+// can load the rules at boot. It also undoes an unconfirmed change even if Swarmdeck has crashed.
 import { shellLine } from '../../../../../shared/text/shellQuote.ts'
 
 const folder = '/etc/swarmdeck-firewall'
 const scriptPath = `${folder}/firewall.sh`
 /** The first line is the data path port. Each further line lists the addresses of one server, separated by commas. */
 export const allowListPath = `${folder}/allowed`
-/** Starts a line of the allow list that the user added, so that an update does not remove the line. */
+/** This prefix marks the lines that the user added to the allow list. Updates to the list keep these lines. */
 export const extraMarker = 'extra'
 export const restrictionChain = 'SWARMDECK-INPUT'
 
@@ -128,7 +128,10 @@ export function getShellLines(command: ScriptCommand): string[] {
   return command[0] === 'undo' || command[0] === 'remove' ? [`[ ! -e ${scriptPath} ] || ${line}`] : [line]
 }
 
-/** How long a node keeps unconfirmed rules. The network test takes longer in a large swarm. */
+/**
+ * How long a node keeps new firewall rules before it reverts them, unless Swarmdeck confirms them. The time
+ * grows with the swarm, because the network test takes longer.
+ */
 export const getTrialSeconds = (nodeCount: number): number => 120 + 5 * nodeCount
 
 /** The commands for a preview. Each run replaces RUN_ID with a random ID. */

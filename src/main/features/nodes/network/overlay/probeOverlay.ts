@@ -21,13 +21,16 @@ export interface OverlayProbeOptions {
   /** Names of the nodes that take part, by id. */
   readonly names: ReadonlyMap<string, string>
   readonly image: string
-  /** Name of the service and network. `id` labels them, so that they can be removed after an interruption. */
+  /**
+   * The name of the test service and network. Both are labeled with `id`, so that they can be removed after an
+   * interruption.
+   */
   readonly name: string
   readonly id: string
   /** Driver options for the network. */
   readonly options: Readonly<Record<string, string>>
   readonly getNodeEngine: (nodeId: string) => Promise<Engine>
-  /** Returns true if the routes from this node may be skipped when Swarmdeck cannot connect to the node. */
+  /** Called if Swarmdeck cannot connect to a node. Returns true if the test may skip the routes from that node. */
   readonly canSkipNode: (nodeId: string) => boolean
   /** How long to retry a failing route. */
   readonly timeoutMs: number
