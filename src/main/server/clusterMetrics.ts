@@ -1,30 +1,37 @@
 // The current metrics of a cluster, for both REST and Prometheus.
+import { z } from 'zod'
 import type { Client } from '../../shared/contract/index.ts'
 import type { SwarmNode } from '../../shared/model/node.ts'
 import type { Service } from '../../shared/model/service.ts'
 
 /** Unavailable values are null. */
-export interface NamedMetrics {
-  readonly nodes: ReadonlyArray<{
-    readonly id: string
-    readonly name: string
-    /** 0 to 100 across all cores. */
-    readonly cpuPercent: number | null
-    readonly cores: number
-    readonly memoryUsed: number | null
-    readonly memoryTotal: number
-    readonly diskUsed: number | null
-    readonly diskTotal: number | null
-    /** The time of the last sample, or null if there is none. */
-    readonly at: string | null
-  }>
-  readonly services: ReadonlyArray<{
-    readonly name: string
-    /** As in `docker stats`, 100 is one full core. */
-    readonly cpuPercent: number | null
-    readonly memoryUsed: number | null
-    readonly restarts: number
-  }>
+export const namedMetrics = z.object({
+  nodes: z.array(
+    z.object({
+      id: z.string(),
+      name: z.string(),
+      /** 0 to 100 across all cores. */
+      cpuPercent: z.number().nullable(),
+      cores: z.number(),
+      memoryUsed: z.number().nullable(),
+      memoryTotal: z.number(),
+      diskUsed: z.number().nullable(),
+      diskTotal: z.number().nullable(),
+      /** The time of the last sample, or null if there is none. */
+      at: z.string().nullable(),
+    }),
+  ),
+  services: z.array(
+    z.object({
+      name: z.string(),
+      /** As in `docker stats`, 100 is one full core. */
+      cpuPercent: z.number().nullable(),
+      memoryUsed: z.number().nullable(),
+      restarts: z.number(),
+    }),
+  ),
+})
+export interface NamedMetrics extends z.infer<typeof namedMetrics> {
   /** Nodes with missing metrics, and the reason. */
   readonly unreached: readonly object[]
 }

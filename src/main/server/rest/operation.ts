@@ -6,6 +6,8 @@ import type { Operation, OperationState } from '../../../shared/model/operation.
 import { waitUntil } from '../../core/jobs/waitUntil.ts'
 import { connectionQuery, parseQuery, resolveConnection, type RestRequest } from './request.ts'
 
+export { operation as operationResult } from '../../../shared/model/operation.ts'
+
 const POLL_INTERVAL_MS = 250
 /** The default `wait` for routes that wait for their operation to finish. A few routes use a different value. */
 export const LONG_WAIT_SECONDS = 120

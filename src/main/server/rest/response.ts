@@ -7,6 +7,7 @@ import type { Json } from '../../../shared/util/json.ts'
 
 export type RestResponse =
   | { readonly kind: 'data'; readonly data: unknown; readonly extra?: Json }
+  | { readonly kind: 'document'; readonly body: Json }
   | { readonly kind: 'text'; readonly chunks: AsyncIterable<string> }
 
 /** @param extra fields to add at the top level of the response, next to `data` */
@@ -154,7 +155,7 @@ const headersOf = (type: string): Record<string, string> => ({
   'x-content-type-options': 'nosniff',
 })
 
-function sendJson(response: ServerResponse, status: number, body: object): void {
+export function sendJson(response: ServerResponse, status: number, body: object): void {
   if (response.headersSent || response.destroyed) {
     response.destroy()
     return

@@ -4,12 +4,16 @@ import type { RestResponse } from './response.ts'
 
 type HttpMethod = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
 
-/** The schemas only document the input. Validation is left to `run`, which may need to normalize values first. */
+/** The schemas only document the route. Validation is left to `run`, which may need to normalize values first. */
 export interface Handler {
   /** Path parameters that are not listed here are plain strings. */
   readonly params?: z.ZodObject
   readonly query?: z.ZodObject
   readonly body?: z.ZodType
+  /** The schema of `data` in the response, or the kind of a response that has no envelope. */
+  readonly result: z.ZodType | Exclude<RestResponse['kind'], 'data'>
+  /** The response fields next to `data`. */
+  readonly extra?: z.ZodRawShape
   /** Defaults to 1 MiB. */
   readonly maxBodyBytes?: number
   /** The status on success. Defaults to 200. */

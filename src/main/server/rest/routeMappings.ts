@@ -5,7 +5,7 @@ import type { Contract, Method, OutputOf } from '../../../shared/contract/define
 import { contract, type AppContract } from '../../../shared/contract/index.ts'
 import { getPath, isRecord, type Json } from '../../../shared/util/json.ts'
 import { firstOf } from '../../../shared/util/streams.ts'
-import { operationQuery, runAction } from './operation.ts'
+import { operationQuery, operationResult, runAction } from './operation.ts'
 import { connectionQuery, parseInput, resolveConnection, type RestRequest } from './request.ts'
 import { data } from './response.ts'
 import type { Handler, Mapping } from './route.ts'
@@ -35,12 +35,13 @@ export function call<D extends keyof AppContract, N extends keyof AppContract[D]
   name: N,
   { fixed, pick, cancelable, ...options }: CallOptions<AppContract[D][N]> = {},
 ): Mapping {
-  const { kind, input: schema } = getMethod(contract, domain, name)
+  const { kind, input: schema, output } = getMethod(contract, domain, name)
   const needsConnection = schema instanceof z.ZodObject && 'connectionId' in schema.shape
   return (params) => {
     if (schema instanceof z.ZodObject) assertFields(`${domain}.${name}`, schema.shape, params)
     return {
       ...options,
+      result: getResultSchema(output, pick),
       ...(needsConnection && { query: connectionQuery }),
       async run(request) {
         const input = {
@@ -80,6 +81,7 @@ export function act(
     return {
       ...options,
       query: operationQuery,
+      result: operationResult,
       ...(!ignoreBody && { body: z.object(fields) }),
       async run(request) {
         await precondition?.(request)
@@ -97,6 +99,13 @@ export function actionFields(kind: ActionKind, ...omitted: readonly string[]): z
   return Object.fromEntries(
     Object.entries(fields).filter(([name]) => name !== 'kind' && !omitted.includes(name)),
   )
+}
+
+function getResultSchema(output: unknown, pick: string | undefined): z.ZodType {
+  const schema = pick === undefined ? output : getPath(output, 'shape', pick)
+  if (schema instanceof z.ZodVoid) return z.null()
+  if (schema instanceof z.ZodType) return schema
+  throw new Error(`The result has no field "${pick}".`)
 }
 
 function assertFields(owner: string, fields: object, names: readonly string[]): void {

@@ -7,6 +7,7 @@ import { heartbeatInput } from '../../../shared/model/alwaysOn.ts'
 import { rebuildScope } from '../../../shared/actions/rebuild.ts'
 import { destinationDraft } from '../../../shared/model/backupDestination.ts'
 import { act, call } from './routeMappings.ts'
+import { serveOpenApi } from './openApi.ts'
 import { LONG_WAIT_SECONDS } from './operation.ts'
 import { route, type Route } from './route.ts'
 import * as actions from './handlers/actions.ts'
@@ -31,6 +32,7 @@ const appActionOptions = { ...longWaitOptions, precondition: apps.findApp }
 
 // prettier-ignore
 export const routes: readonly Route[] = [
+  route('GET', '/api/openapi.json', 'Get the OpenAPI document', serveOpenApi(() => routes)),
   route('POST', '/api/actions', 'Run or preview any action', actions.run),
 
   route('GET', '/api/people', 'List people and their roles', call('people', 'list')),

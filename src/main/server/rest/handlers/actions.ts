@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { action } from '../../../../shared/actions/index.ts'
-import { operationQuery, runAction } from '../operation.ts'
+import { contract } from '../../../../shared/contract/index.ts'
+import { operationQuery, operationResult, runAction } from '../operation.ts'
 import { parseInput, resolveConnection } from '../request.ts'
 import { data } from '../response.ts'
 import type { Handler } from '../route.ts'
@@ -10,6 +11,7 @@ const options = z.object({ dryRun: z.boolean().default(false) })
 export const run: Handler = {
   query: operationQuery,
   body: action.and(options),
+  result: z.union([operationResult, contract.actions.preview.output]),
   async run(request) {
     const { client, signal } = request
     const { dryRun, ...fields } = request.body

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { contract } from '../../../../shared/contract/index.ts'
 import { firstOf } from '../../../../shared/util/streams.ts'
 import { connectionQuery, parseQuery, resolveConnection } from '../request.ts'
 import { data } from '../response.ts'
@@ -8,6 +9,7 @@ const listQuery = connectionQuery.extend({ state: z.enum(['open', 'resolved', 'a
 
 export const list: Handler = {
   query: listQuery,
+  result: contract.alerts.watch.output,
   async run(request) {
     const { client, signal } = request
     const { state } = parseQuery(listQuery, request)

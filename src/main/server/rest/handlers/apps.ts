@@ -4,13 +4,15 @@ import { z } from 'zod'
 import { appName, changeApp, deployApp } from '../../../../shared/actions/apps.ts'
 import { acceptDataLoss } from '../../../../shared/actions/describeAction.ts'
 import { action } from '../../../../shared/actions/index.ts'
+import { contract } from '../../../../shared/contract/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
-import { appSource, appOverrides, type App } from '../../../../shared/model/app.ts'
+import { appCommits, appSource, appOverrides, type App } from '../../../../shared/model/app.ts'
 import { actionFields } from '../routeMappings.ts'
 import {
   atField,
   LONG_WAIT_SECONDS,
   operationQuery,
+  operationResult,
   runAction,
   waitForOperation,
   waitFromBody,
@@ -162,10 +164,13 @@ async function buildAndDeploy(
   return data({ operation, url: apps.find(({ name }) => name === app_name)?.url ?? null })
 }
 
+const deployResult = z.object({ operation: operationResult, url: z.string().nullable() })
+
 export const create: Handler = {
   query: connectionQuery,
   body: deployBody,
   status: 201,
+  result: deployResult,
   run: (request) => deploy(request, request.body),
 }
 
@@ -173,6 +178,7 @@ export const redeploy: Handler = {
   query: connectionQuery,
   body: deployBody.partial(),
   status: 201,
+  result: deployResult,
   async run(request) {
     const { name, source, type, port, dockerfile } = await findApp(request)
     // Mark the branch's latest commit as seen, so that auto-deploy does not deploy it over the requested commit.
@@ -194,6 +200,10 @@ export const redeploy: Handler = {
 
 export const get: Handler = {
   query: connectionQuery,
+  result: contract.apps.list.output.element.extend({
+    commits: appCommits.nullable(),
+    builds: contract.apps.builds.output,
+  }),
   async run(request) {
     const { client, signal } = request
     const found = await findApp(request)
@@ -209,6 +219,7 @@ export const get: Handler = {
 export const update: Handler = {
   query: operationQuery,
   body: z.object(snakeCaseKeys(actionFields('app.settings', 'app'))),
+  result: operationResult,
   async run(request) {
     const { name } = await findApp(request)
     const body = { ...request.body, kind: 'app.settings', app: name }
@@ -223,6 +234,7 @@ const removeBody = z.object({ app_name: z.string() })
 export const removeByName: Handler = {
   query: operationQuery,
   body: removeBody,
+  result: z.object({ operation: operationResult }),
   async run(request) {
     const { name } = await findApp(request, parseInput(removeBody, request.body).app_name)
     return data({ operation: await runAction(request, { kind: 'app.remove', app: name }, LONG_WAIT_SECONDS) })
@@ -234,6 +246,7 @@ const buildParams = z.object({ build: z.coerce.number().int() })
 export const getBuildLog: Handler = {
   params: buildParams,
   query: connectionQuery,
+  result: contract.apps.buildLog.output,
   async run(request) {
     const connectionId = await resolveConnection(request)
     const { build } = parseInput(buildParams, { build: request.param('build') })
@@ -247,6 +260,7 @@ const versionBody = z.object({ commit: z.string().min(4), acceptDataLoss })
 export const runVersion = (kind: 'app.switch' | 'app.beside'): Handler => ({
   query: operationQuery,
   body: versionBody,
+  result: operationResult,
   async run(request) {
     const { commit, ...consent } = parseInput(versionBody, request.body)
     const { name, versions } = await findApp(request)
@@ -264,6 +278,7 @@ const gitServerBody = z.object({ server: z.string() })
 
 export const removeGitCredentials: Handler = {
   body: gitServerBody,
+  result: z.object({ servers: contract.apps.logins.output }),
   async run({ client, body, signal }) {
     await client.apps.forgetLogin(parseInput(gitServerBody, body), { signal })
     return data({ servers: await client.apps.logins(undefined, { signal }) })

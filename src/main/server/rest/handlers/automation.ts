@@ -2,6 +2,7 @@
 // `when` object.
 import { z } from 'zod'
 import { action, type Action } from '../../../../shared/actions/index.ts'
+import { contract } from '../../../../shared/contract/index.ts'
 import { AppError, type ErrorCode } from '../../../../shared/errors.ts'
 import { loadTrigger, type AutomationRule, type AutomationRun } from '../../../../shared/model/automation.ts'
 import { atField, waitFromQuery, waitQuery } from '../operation.ts'
@@ -50,6 +51,7 @@ export const add: Handler = {
   query: connectionQuery,
   body: draft,
   status: 201,
+  result: contract.automation.add.output,
   async run(request) {
     const body = parseInput(draft, request.body)
     const { name, on = true, overlap = 'skip' } = body
@@ -68,6 +70,7 @@ export const add: Handler = {
 
 export const update: Handler = {
   body: change,
+  result: contract.automation.get.output,
   async run(request) {
     const body = parseInput(change, request.body)
     const { name, on, overlap } = body
@@ -87,6 +90,7 @@ export const update: Handler = {
 }
 
 export const listRuns: Handler = {
+  result: contract.automation.runs.output.shape.runs,
   async run(request) {
     const { id: ruleId, connectionId } = await getRule(request)
     const { client, signal } = request
@@ -96,6 +100,7 @@ export const listRuns: Handler = {
 
 export const start: Handler = {
   query: waitQuery,
+  result: contract.automation.run.output,
   async run(request) {
     const { client, param, signal } = request
     const { seconds: waitSeconds } = waitFromQuery(request)

@@ -1,11 +1,12 @@
 // Operations never contain tokens or keys, so these handlers fetch them separately and add them to the response.
 import { z } from 'zod'
 import { action } from '../../../../shared/actions/index.ts'
+import { contract } from '../../../../shared/contract/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import { joinRole } from '../../../../shared/model/swarm.ts'
 import { asAppError } from '../../../../shared/rpc/dispatch.ts'
 import { actionFields } from '../routeMappings.ts'
-import { operationQuery, runAction } from '../operation.ts'
+import { operationQuery, operationResult, runAction } from '../operation.ts'
 import { connectionQuery, parseInput, parseQuery, resolveConnection } from '../request.ts'
 import { data } from '../response.ts'
 import type { Handler } from '../route.ts'
@@ -14,6 +15,7 @@ import type { Handler } from '../route.ts'
 export const init: Handler = {
   query: operationQuery,
   body: z.object(actionFields('swarm.init')),
+  result: operationResult.extend({ unlockKey: contract.swarm.unlockKey.output.shape.key.optional() }),
   async run(request) {
     const input = parseInput(action, { ...request.body, kind: 'swarm.init' })
     const operation = await runAction(request, input)
@@ -36,6 +38,7 @@ export const init: Handler = {
 export const join: Handler = {
   query: operationQuery,
   body: z.object({ ...actionFields('swarm.join'), remoteAddrs: z.union([z.string(), z.array(z.string())]) }),
+  result: operationResult,
   async run(request) {
     const given = request.body['remoteAddrs']
     const remoteAddrs = typeof given === 'string' ? [given] : given
@@ -50,6 +53,7 @@ const tokenParams = z.object({ role: joinRole })
 export const getJoinToken: Handler = {
   params: tokenParams,
   query: connectionQuery,
+  result: contract.swarm.joinToken.output,
   async run(request) {
     const { role } = parseInput(tokenParams, { role: request.param('role') })
     const connectionId = await resolveConnection(request)
@@ -60,6 +64,7 @@ export const getJoinToken: Handler = {
 export const rotateJoinToken: Handler = {
   params: tokenParams,
   query: operationQuery,
+  result: contract.swarm.joinToken.output.extend({ operation: operationResult }),
   async run(request) {
     const { client, param, signal } = request
     const { role } = parseInput(tokenParams, { role: param('role') })
@@ -76,6 +81,7 @@ const eventsQuery = connectionQuery
 
 export const listEvents: Handler = {
   query: eventsQuery,
+  result: contract.cluster.events.output,
   async run(request) {
     const { connection: _, ...filter } = parseQuery(eventsQuery, request)
     const connectionId = await resolveConnection(request)

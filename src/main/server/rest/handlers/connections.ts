@@ -13,6 +13,7 @@ const HOST_KEY_ERRORS = new Set<ErrorCode>(['ssh.hostKeyUnknown', 'ssh.hostKeyCh
 export const add: Handler = {
   body: connectionDraft,
   status: 201,
+  result: contract.connections.add.output,
   async run(request) {
     const draft = parseInput(connectionDraft, expandEndpoint(request.body))
     await verifyHostKey(request, draft)
@@ -22,6 +23,7 @@ export const add: Handler = {
 
 export const update: Handler = {
   body: contract.connections.update.input.omit({ id: true }),
+  result: contract.connections.update.output,
   async run({ client, param, signal, body }) {
     const change = parseInput(contract.connections.update.input, { ...expandEndpoint(body), id: param('id') })
     return data(await client.connections.update(change, { signal }))

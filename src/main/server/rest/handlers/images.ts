@@ -1,14 +1,15 @@
 import { z } from 'zod'
+import { contract } from '../../../../shared/contract/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { ImageInventory, NodeSpace } from '../../../../shared/model/image.ts'
 import { planNodes, defaultPruneOptions, type SpaceItem } from '../../../../shared/storage/prunePlan.ts'
 import { parseDuration } from '../../../../shared/text/units.ts'
 import { lastOf } from '../../../../shared/util/streams.ts'
-import { operationQuery, runAction } from '../operation.ts'
+import { operationQuery, operationResult, runAction } from '../operation.ts'
 import { connectionQuery, parseInput, resolveConnection, type RestRequest } from '../request.ts'
 import { data } from '../response.ts'
 import type { Handler } from '../route.ts'
-import { listUnreached, resolveNodeIds } from './nodes.ts'
+import { listUnreached, resolveNodeIds, unreachedNodes } from './nodes.ts'
 
 const pruneBody = z.object({
   /** IDs or hostnames. Defaults to all ready nodes. */
@@ -25,8 +26,24 @@ const pruneBody = z.object({
 /** Removing thousands of layers takes a long time on a slow disk. */
 const PRUNE_WAIT_SECONDS = 15 * 60
 
+const nodeUsage = z.object({
+  node: z.string(),
+  imageBytes: z.number(),
+  buildCacheBytes: z.number(),
+  endedContainerBytes: z.number(),
+})
+const pruneItem = z.object({ kind: z.string(), name: z.string(), bytes: z.number(), why: z.string() })
+const prunePlan = z.object({
+  node: z.string(),
+  bytes: z.number(),
+  removes: z.array(pruneItem),
+  keeps: z.array(pruneItem),
+})
+
 export const list: Handler = {
   query: connectionQuery,
+  result: contract.images.read.output.shape.images,
+  extra: { nodes: z.array(nodeUsage), unreached: unreachedNodes },
   async run(request) {
     const { images, nodes, spaces } = await readAll(request)
     return data(images, { nodes: spaces.map(describeSpace), unreached: listUnreached(nodes) })
@@ -36,6 +53,8 @@ export const list: Handler = {
 export const prune: Handler = {
   query: operationQuery,
   body: pruneBody,
+  result: z.union([operationResult, z.array(prunePlan)]),
+  extra: { count: z.int().optional(), unreached: unreachedNodes.optional() },
   async run(request) {
     const { nodes: requestedNodes, unused, unknown, dryRun } = parseInput(pruneBody, request.body)
     const nodes = await resolveNodeIds(request, requestedNodes)
@@ -67,9 +86,19 @@ export const prune: Handler = {
   },
 }
 
-const describeItem = ({ kind, name, bytes, why }: SpaceItem): object => ({ kind, name, bytes, why })
+const describeItem = ({ kind, name, bytes, why }: SpaceItem): z.infer<typeof pruneItem> => ({
+  kind,
+  name,
+  bytes,
+  why,
+})
 
-const describeSpace = ({ hostname, imageBytes, buildCache, containers }: NodeSpace): object => ({
+const describeSpace = ({
+  hostname,
+  imageBytes,
+  buildCache,
+  containers,
+}: NodeSpace): z.infer<typeof nodeUsage> => ({
   node: hostname,
   imageBytes,
   buildCacheBytes: buildCache.idle.sizeBytes + buildCache.recent.sizeBytes,

@@ -1,10 +1,11 @@
 // Runs the steps of the setup wizard in one request.
 import { z } from 'zod'
+import { contract } from '../../../../shared/contract/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Setup, SetupMachine } from '../../../../shared/model/setup.ts'
 import { parseTarget } from '../../../../shared/network/sshAddress.ts'
 import { waitUntil } from '../../../core/jobs/waitUntil.ts'
-import { operationQuery, waitForOperation, waitFromQuery } from '../operation.ts'
+import { operationQuery, operationResult, waitForOperation, waitFromQuery } from '../operation.ts'
 import { parseInput, resolveConnection, type RestRequest } from '../request.ts'
 import { data } from '../response.ts'
 import type { Handler } from '../route.ts'
@@ -84,5 +85,9 @@ async function addMachines(request: RestRequest): Promise<unknown> {
 export const add: Handler = {
   query: operationQuery,
   body,
+  result: z.union([
+    operationResult,
+    contract.setup.get.output.pick({ steps: true, repairs: true, notReady: true }),
+  ]),
   run: async (request) => data(await addMachines(request)),
 }

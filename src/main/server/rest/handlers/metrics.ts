@@ -1,11 +1,15 @@
+import { contract } from '../../../../shared/contract/index.ts'
 import { metricsRange } from '../../../../shared/model/metrics.ts'
 import { connectionQuery, parseQuery, resolveConnection } from '../request.ts'
 import { data } from '../response.ts'
 import type { Handler } from '../route.ts'
-import { readNamedMetrics } from '../../clusterMetrics.ts'
+import { namedMetrics, readNamedMetrics } from '../../clusterMetrics.ts'
+import { unreachedNodes } from './nodes.ts'
 
 export const current: Handler = {
   query: connectionQuery,
+  result: namedMetrics,
+  extra: { unreached: unreachedNodes },
   async run(request) {
     const connectionId = await resolveConnection(request)
     const { unreached, ...metrics } = await readNamedMetrics(request.client, connectionId, request.signal)
@@ -17,6 +21,7 @@ const historyQuery = connectionQuery.extend({ range: metricsRange.default('1h') 
 
 export const history = (kind: 'node' | 'service'): Handler => ({
   query: historyQuery,
+  result: contract.metrics.history.output,
   async run(request) {
     const { client, param, signal } = request
     const { range } = parseQuery(historyQuery, request)

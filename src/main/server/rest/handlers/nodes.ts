@@ -1,10 +1,16 @@
 import { z } from 'zod'
 import { action } from '../../../../shared/actions/index.ts'
-import { AppError } from '../../../../shared/errors.ts'
-import { countDirections, type NetworkState } from '../../../../shared/model/networkTest.ts'
+import { AppError, appErrorData } from '../../../../shared/errors.ts'
+import { brokenRoute, countDirections, type NetworkState } from '../../../../shared/model/networkTest.ts'
 import type { Operation } from '../../../../shared/model/operation.ts'
 import type { NodeReadStatus } from '../../../../shared/model/volume.ts'
-import { LONG_WAIT_SECONDS, OperationError, operationQuery, runAction } from '../operation.ts'
+import {
+  LONG_WAIT_SECONDS,
+  OperationError,
+  operationQuery,
+  operationResult,
+  runAction,
+} from '../operation.ts'
 import { connectionQuery, parseInput, parseQuery, resolveConnection, type RestRequest } from '../request.ts'
 import { data } from '../response.ts'
 import type { Handler } from '../route.ts'
@@ -21,6 +27,7 @@ const removeFlags = z.object({ force: flag, acceptDataLoss: flag })
 
 export const remove: Handler = {
   query: operationQuery.extend(removeFlags.shape),
+  result: operationResult,
   async run(request) {
     const flags = parseQuery(removeFlags, request)
     const input = parseInput(action, {
@@ -51,8 +58,21 @@ async function isGone(
   }
 }
 
+const networkReport = z.object({
+  everyMinutes: z.int(),
+  at: z.iso.datetime().nullable(),
+  tested: z.int(),
+  broken: z.array(
+    brokenRoute
+      .pick({ from: true, to: true, reason: true, rule: true, place: true, tests: true, since: true })
+      .extend({ port: z.string(), commands: z.array(z.string()) }),
+  ),
+  untested: z.array(z.object({ node: z.string(), reason: z.string() })),
+})
+
 export const networkTest = (method: 'network' | 'testNetwork'): Handler => ({
   query: connectionQuery,
+  result: networkReport,
   async run(request) {
     const connectionId = await resolveConnection(request)
     return data(
@@ -62,7 +82,7 @@ export const networkTest = (method: 'network' | 'testNetwork'): Handler => ({
 })
 
 /** Replaces node IDs with names. */
-function formatNetworkTest({ latest, everyMinutes }: NetworkState): object {
+function formatNetworkTest({ latest, everyMinutes }: NetworkState): z.infer<typeof networkReport> {
   if (latest === null) return { everyMinutes, at: null, tested: 0, broken: [], untested: [] }
   const names = new Map(latest.nodes.map(({ id, name }) => [id, name]))
   return {
@@ -86,7 +106,11 @@ function formatNetworkTest({ latest, everyMinutes }: NetworkState): object {
   }
 }
 
-export const listUnreached = (nodes: readonly NodeReadStatus[]): readonly object[] =>
+export const unreachedNodes = z.array(
+  z.object({ node: z.string(), error: z.string(), code: appErrorData.shape.code, hint: z.string() }),
+)
+
+export const listUnreached = (nodes: readonly NodeReadStatus[]): z.infer<typeof unreachedNodes> =>
   nodes.flatMap(({ hostname, error }) =>
     error === null ? [] : [{ node: hostname, error: error.message, code: error.code, hint: error.hint }],
   )

@@ -1,11 +1,12 @@
 // Secrets and configs. Responses never include the value of a secret.
 import { z } from 'zod'
 import { action } from '../../../../shared/actions/index.ts'
+import { contract } from '../../../../shared/contract/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { ObjectKind } from '../../../../shared/model/swarmObject.ts'
 import type { Json } from '../../../../shared/util/json.ts'
 import { actionFields } from '../routeMappings.ts'
-import { atField, operationQuery, runAction } from '../operation.ts'
+import { atField, operationQuery, operationResult, runAction } from '../operation.ts'
 import { connectionQuery, MIB, parseInput, resolveConnection } from '../request.ts'
 import { data } from '../response.ts'
 import type { Handler } from '../route.ts'
@@ -29,6 +30,7 @@ export const create = (kind: ObjectKind): Handler => ({
   body: z.object({ ...actionFields(`${kind}.create`, 'data'), ...valueFields }),
   maxBodyBytes: MAX_BODY_BYTES,
   status: 201,
+  result: operationResult,
   async run(request) {
     const { body } = request
     try {
@@ -51,6 +53,7 @@ export const rotate = (kind: ObjectKind): Handler => ({
     version: z.string().optional(),
   }),
   maxBodyBytes: MAX_BODY_BYTES,
+  result: operationResult,
   async run(request) {
     const { body, param } = request
     try {
@@ -67,6 +70,7 @@ export const rotate = (kind: ObjectKind): Handler => ({
 
 export const remove = (kind: ObjectKind): Handler => ({
   query: operationQuery,
+  result: operationResult,
   async run(request) {
     const input = parseInput(action, { kind: `${kind}.remove`, [`${kind}s`]: [request.param(kind)] })
     return data(await runAction(request, input))
@@ -75,6 +79,7 @@ export const remove = (kind: ObjectKind): Handler => ({
 
 export const getConfig: Handler = {
   query: connectionQuery,
+  result: contract.configs.get.output.extend({ base64: contract.configs.read.output.shape.base64 }),
   async run(request) {
     const { client, signal, param } = request
     const input = { connectionId: await resolveConnection(request), config: param('config') }

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import { truncationMarker, type LogItem } from '../../../../shared/model/logLine.ts'
 import { parseServiceBody, serviceBody } from '../serviceBody.ts'
-import { atField, operationQuery, runAction } from '../operation.ts'
+import { atField, operationQuery, operationResult, runAction } from '../operation.ts'
 import { connectionQuery, parseQuery, resolveConnection } from '../request.ts'
 import { data } from '../response.ts'
 import type { Handler } from '../route.ts'
@@ -11,6 +11,7 @@ export const create: Handler = {
   query: operationQuery,
   body: serviceBody,
   status: 201,
+  result: operationResult,
   async run(request) {
     const draft = parseServiceBody(request.body)
     try {
@@ -40,6 +41,7 @@ const logsQuery = connectionQuery.extend({
 
 export const logs: Handler = {
   query: logsQuery,
+  result: 'text',
   async run(request) {
     const { client, param, signal } = request
     const { tail, since, follow, timestamps } = parseQuery(logsQuery, request)

@@ -2,11 +2,12 @@
 import { homedir } from 'node:os'
 import { z } from 'zod'
 import { acceptDataLoss } from '../../../../shared/actions/describeAction.ts'
+import { contract } from '../../../../shared/contract/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Operation } from '../../../../shared/model/operation.ts'
 import { resolveImage, stackFile, stackName, type StackSource } from '../../../../shared/model/stack.ts'
 import { isAbsoluteLocalPath } from '../../../../shared/text/localPath.ts'
-import { waitForOperation, waitFromBody } from '../operation.ts'
+import { operationResult, waitForOperation, waitFromBody } from '../operation.ts'
 import { connectionQuery, MIB, parseInput, resolveConnection } from '../request.ts'
 import { data } from '../response.ts'
 import type { Handler } from '../route.ts'
@@ -64,6 +65,10 @@ export const deploy: Handler = {
   body: deployBody,
   // The limit is high because the body includes the contents of secrets and configs.
   maxBodyBytes: 16 * MIB,
+  result: z.union([
+    operationResult.extend({ plan: contract.stacks.plan.output }),
+    contract.stacks.plan.output,
+  ]),
   async run(request) {
     const { client, signal } = request
     // Some tools send null for omitted fields.

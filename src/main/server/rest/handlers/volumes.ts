@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { action } from '../../../../shared/actions/index.ts'
+import { contract } from '../../../../shared/contract/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import { cifsShare, nfsShare, sharePassword } from '../../../../shared/model/share.ts'
 import type { VolumeInventory } from '../../../../shared/model/volume.ts'
@@ -7,11 +8,11 @@ import { parseShareAddress } from '../../../../shared/storage/parseShareAddress.
 import { shareOptions } from '../../../../shared/storage/shareOptions.ts'
 import { lastOf } from '../../../../shared/util/streams.ts'
 import { actionFields } from '../routeMappings.ts'
-import { LONG_WAIT_SECONDS, operationQuery, runAction } from '../operation.ts'
+import { LONG_WAIT_SECONDS, operationQuery, operationResult, runAction } from '../operation.ts'
 import { connectionQuery, parseInput, parseQuery, resolveConnection, type RestRequest } from '../request.ts'
 import { data } from '../response.ts'
 import type { Handler } from '../route.ts'
-import { listUnreached, resolveNodeIds } from './nodes.ts'
+import { listUnreached, resolveNodeIds, unreachedNodes } from './nodes.ts'
 
 const volumeBody = z.object({
   name: z.unknown(),
@@ -64,6 +65,8 @@ const listQuery = connectionQuery.extend({ sizes: flag })
 
 export const list: Handler = {
   query: listQuery,
+  result: contract.volumes.read.output.shape.volumes,
+  extra: { unreached: unreachedNodes },
   async run(request) {
     const { volumes, nodes } = await readAll(request, parseQuery(listQuery, request).sizes)
     return data(volumes, { unreached: listUnreached(nodes) })
@@ -74,6 +77,7 @@ export const create: Handler = {
   query: operationQuery,
   body: volumeBody.extend(actionFields('volume.create', 'nodes', 'options')),
   status: 201,
+  result: operationResult,
   async run(request) {
     const { nfs, cifs, nodes, options, ...rest } = parseInput(volumeBody, {
       ...request.body,
@@ -99,6 +103,7 @@ export const testNfs: Handler = {
   body: testBody
     .partial({ path: true })
     .extend({ export: testBody.shape.path.optional(), options: testBody.shape.extra }),
+  result: contract.volumes.test.output,
   async run(request) {
     // `export` is an alias of `path`, and `options` is an alias of `extra`.
     const { export: path, options: extra, ...body } = request.body
@@ -128,6 +133,8 @@ const removeOptions = z.object({ node: z.string().optional(), force: flag })
 
 export const remove: Handler = {
   query: operationQuery.extend(removeOptions.shape),
+  result: operationResult,
+  extra: { unreached: unreachedNodes },
   async run(request) {
     const name = request.param('volume')
     const { node = null, force } = parseQuery(removeOptions, request)

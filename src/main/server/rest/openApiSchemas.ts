@@ -1,0 +1,103 @@
+// Converts zod schemas to JSON Schema for the OpenAPI document. Shared schemas become named components.
+import { z } from 'zod'
+import { action } from '../../../shared/actions/index.ts'
+import { appErrorData, hints } from '../../../shared/errors.ts'
+import { app } from '../../../shared/model/app.ts'
+import { automationRule, automationRun } from '../../../shared/model/automation.ts'
+import { connection, sshHop } from '../../../shared/model/connection.ts'
+import { metricsHistory } from '../../../shared/model/metrics.ts'
+import { swarmNode } from '../../../shared/model/node.ts'
+import { actionPreview, operation, operationStep } from '../../../shared/model/operation.ts'
+import { service } from '../../../shared/model/service.ts'
+import { labels } from '../../../shared/model/serviceSpec.ts'
+import { stackPlan } from '../../../shared/model/stack.ts'
+import { swarmObject } from '../../../shared/model/swarmObject.ts'
+import { task } from '../../../shared/model/task.ts'
+import { getPath, recordOf, type Json } from '../../../shared/util/json.ts'
+import { statusOf } from './response.ts'
+
+/** Generated clients name their types after these keys, so do not rename them. */
+const components = {
+  Action: action,
+  ActionPreview: actionPreview,
+  App: app,
+  AutomationRule: automationRule,
+  AutomationRun: automationRun,
+  Connection: connection,
+  ErrorCode: appErrorData.shape.code,
+  ErrorData: appErrorData,
+  Labels: labels,
+  MetricsHistory: metricsHistory,
+  Node: swarmNode,
+  Operation: operation,
+  OperationStep: operationStep,
+  SecretOrConfig: swarmObject,
+  Service: service,
+  SshHop: sshHop,
+  StackPlan: stackPlan,
+  Task: task,
+}
+
+/** Collects schemas and converts them together, so that each component is converted only once. */
+export class SchemaCollector {
+  readonly #pending: { readonly schema: z.core.$ZodType; readonly target: Json }[] = []
+
+  /** Returns an empty object, which `convert` fills with the JSON Schema. */
+  add(schema: z.core.$ZodType): Json {
+    const target = {}
+    this.#pending.push({ schema, target })
+    return target
+  }
+
+  /** Returns the components that the added schemas refer to. */
+  convert(): Json {
+    const metadata = z.registry<{ id: string }>()
+    for (const [id, schema] of Object.entries(components)) metadata.add(schema, { id })
+    for (const schema of action.options) metadata.add(schema, { id: `Action.${schema.shape.kind.value}` })
+    const all = z.object(Object.fromEntries(this.#pending.map(({ schema }, index) => [index, schema])))
+    // Input mode leaves objects open, so that a new response field does not break clients.
+    const text = JSON.stringify(
+      z.toJSONSchema(all, { io: 'input', unrepresentable: 'any', metadata, override }),
+    )
+    const converted: unknown = JSON.parse(text.replaceAll('"#/$defs/', '"#/components/schemas/'))
+    for (const [index, { target }] of this.#pending.entries())
+      Object.assign(target, getPath(converted, 'properties', String(index)))
+    return {
+      ...recordOf(getPath(converted, '$defs')),
+      // Zod cannot convert these two schemas, because they use custom checks.
+      ErrorCode: describeErrorCodes(),
+      Labels: { type: 'object', additionalProperties: { type: 'string' } },
+    }
+  }
+}
+
+const hasRegexFlags = (check: unknown): boolean =>
+  check instanceof z.core.$ZodCheckRegex && check._zod.def.pattern.flags !== ''
+
+function override({
+  zodSchema,
+  jsonSchema,
+}: {
+  zodSchema: unknown
+  jsonSchema: z.core.JSONSchema.BaseSchema
+}): void {
+  // JSON Schema has no regular expression flags, and the pattern would reject valid values without them.
+  if (zodSchema instanceof z.ZodString && zodSchema.def.checks?.some(hasRegexFlags)) {
+    delete jsonSchema.pattern
+    delete jsonSchema.allOf
+  }
+  // Zod repeats these constraints for every timestamp and integer.
+  if (jsonSchema.format === 'date-time') delete jsonSchema.pattern
+  if (jsonSchema.minimum === Number.MIN_SAFE_INTEGER) delete jsonSchema.minimum
+  if (jsonSchema.maximum === Number.MAX_SAFE_INTEGER) delete jsonSchema.maximum
+}
+
+function describeErrorCodes(): Json {
+  const codes = z.array(components.ErrorCode).parse(Object.keys(hints).sort())
+  const rows = codes.map((code) => `- \`${code}\`: ${statusOf(code)}`)
+  return {
+    type: 'string',
+    enum: codes,
+    description: `The usual HTTP status of each code:\n\n${rows.join('\n')}`,
+  }
+}
