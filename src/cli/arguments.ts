@@ -49,7 +49,7 @@ export function parseCommand(args: readonly string[]): Command {
       : 0
   const stackVerb = args[verbAt]
   if (stackVerb === 'plan' || stackVerb === 'deploy' || stackVerb === 'status')
-    return { kind: 'stack', verb: stackVerb, args: args.toSpliced(verbAt, 1) }
+    return { kind: 'stack', verb: stackVerb, args: args.filter((_, index) => index !== verbAt) }
   const { values, tokens } = parseArgs({
     args: [...args],
     options,

@@ -1,22 +1,19 @@
 #!/usr/bin/env node
 // Entry point for `swarmdeck`, `npm start` and `npm run serve`. Opens a window if Electron is available, and
 // falls back to the browser. Static imports here must work on old Node versions: only the browser host needs
-// a recent one.
+// a recent one. Other modules load on demand, so that `--help` starts quickly.
 import { resolve } from 'node:path'
-import { endWithParent, runInstead } from '../main/core/platform/endWithParent.mjs'
-import { version } from '../main/core/version.ts'
 import { parseCommand, usage } from './arguments.ts'
-import { findLaunchProblem, explainLaunchFailure } from './launchProblems.ts'
-import { findElectronPackage, ensureElectron } from './electronBinary.ts'
-import { ensureNode } from './ensureNode.ts'
 
 /** The first Node version whose SQLite module supports a busy timeout. */
 const MIN_NODE_VERSION = [22, 16] as const
 
-endWithParent()
+const loadProcessTools = () => import('../main/core/platform/endWithParent.mjs')
+
 const command = parseCommand(process.argv.slice(2))
+if (command.kind !== 'help') (await loadProcessTools()).endWithParent()
 if (command.kind === 'help') console.log(usage)
-else if (command.kind === 'version') console.log(version)
+else if (command.kind === 'version') console.log((await import('../main/core/version.ts')).version)
 else if (command.kind === 'serve') await serve(command.args)
 else if (command.kind === 'stack') {
   const { verb, args } = command
@@ -34,7 +31,8 @@ else if (command.kind === 'stack') {
   })
 } else if (command.kind === 'refused') {
   console.error(`swarmdeck: ${command.reason}\n${usage}`)
-  process.exitCode = 2
+  // A pipeline would mistake exit code 2 for a plan with changes.
+  process.exitCode = 1
 } else {
   const problem = await openWindow(command.forWindow)
   if (problem !== null) {
@@ -48,8 +46,13 @@ else if (command.kind === 'stack') {
  * window cannot open, resolves to an error message.
  */
 async function openWindow(args: readonly string[]): Promise<string | null> {
+  const [
+    { findElectronPackage, ensureElectron },
+    { findLaunchProblem, explainLaunchFailure },
+    { runInstead },
+  ] = await Promise.all([import('./electronBinary.ts'), import('./launchProblems.ts'), loadProcessTools()])
   const electron = await ensureElectron()
-  if (electron === null) return explainMissingElectron()
+  if (electron === null) return explainMissingElectron(findElectronPackage())
   const problem = findLaunchProblem(electron, args)
   if (problem !== null) return problem
   // This variable would make Electron run as plain Node.
@@ -69,11 +72,11 @@ async function openWindow(args: readonly string[]): Promise<string | null> {
   return result === 0 ? null : explainLaunchFailure(electron, stderrTail)
 }
 
-function explainMissingElectron(): string {
+function explainMissingElectron(electronPackage: string | null): string {
   const override = process.env.ELECTRON_OVERRIDE_DIST_PATH
   if (override !== undefined)
     return `ELECTRON_OVERRIDE_DIST_PATH is set to ${override}, but that folder does not contain Electron.`
-  return findElectronPackage() === null
+  return electronPackage === null
     ? 'Electron is not installed. To use the desktop window, run: npm install -g electron'
     : 'Electron could not be downloaded. To use a local copy, set ELECTRON_OVERRIDE_DIST_PATH to the folder of its executable.'
 }
@@ -91,6 +94,8 @@ async function serve(args: readonly string[]): Promise<void> {
 /** If this Node is too old, reruns the command in a child process with a newer one. */
 async function runOnSupportedNode(args: readonly string[], work: () => Promise<void>): Promise<void> {
   if (!isNodeTooOld()) return work()
+  const { ensureNode } = await import('./ensureNode.ts')
+  const { runInstead } = await loadProcessTools()
   const node = await ensureNode(
     `Swarmdeck needs Node.js ${MIN_NODE_VERSION.join('.')} or newer, but this is ${process.versions.node}`,
   )
