@@ -1,7 +1,7 @@
 // Confirms a plan, applies it, and reports the result.
 import { AppError } from '../../shared/errors.ts'
 import type { Operation, OperationStep } from '../../shared/model/operation.ts'
-import type { StackPlan } from '../../shared/model/stack.ts'
+import type { PlanItem, StackPlan } from '../../shared/model/stack.ts'
 import { errorMessage } from '../../shared/util/errorMessage.ts'
 import { readFailedTasks } from './failedTasks.ts'
 import { hasChanges } from './formatPlan.ts'
@@ -112,9 +112,7 @@ async function checkUnchangedServices(
   { client, connectionId, options }: Session,
   plan: StackPlan,
 ): Promise<string[]> {
-  const ids = new Set(
-    plan.items.filter(({ kind, verb }) => kind === 'service' && verb === 'leave').map(({ id }) => id),
-  )
+  const ids = new Set(plan.items.filter(isUnchangedService).map(({ id }) => id))
   if (ids.size === 0) return []
   try {
     const call = { signal: AbortSignal.timeout(HEALTH_TIMEOUT_MS) }
@@ -128,3 +126,7 @@ async function checkUnchangedServices(
     ]
   }
 }
+
+/** Includes a service that only receives registry credentials. */
+const isUnchangedService = ({ kind, verb, fieldCount, restarts }: PlanItem): boolean =>
+  kind === 'service' && (verb === 'leave' || (verb === 'update' && fieldCount === 0 && !restarts))

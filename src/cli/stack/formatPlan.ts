@@ -28,10 +28,14 @@ export function formatPlan(plan: StackPlan, address: string): (Line | string)[] 
   ]
 }
 
-function formatItem({ verb, kind, name, note, fields }: PlanItem): Line[] {
+function formatItem({ verb, kind, name, note, fields, fieldCount }: PlanItem): Line[] {
   if (verb === 'leave') return []
   const [mark, color] = marks[verb]
-  return [{ text: `${mark} ${kind} ${name}${note ? `  # ${note}` : ''}`, color }, ...fields.map(formatField)]
+  return [
+    { text: `${mark} ${kind} ${name}${note ? `  # ${note}` : ''}`, color },
+    ...fields.map(formatField),
+    ...(fieldCount > fields.length ? [{ text: `    … and ${fieldCount - fields.length} more` }] : []),
+  ]
 }
 
 function formatField({ name, now, after, drift }: PlanField): Line {

@@ -146,6 +146,8 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
     timeoutMs,
     prune: isOn('prune'),
     withRegistryAuth: isOn('with-registry-auth'),
+    /** Docker does not return stored credentials, so `plan` would report a change on every run. */
+    renewCredentials: verb === 'deploy' && isOn('with-registry-auth'),
     exitCode: isOn('exit-code'),
     yes: isOn('yes'),
     detach: isOn('detach'),

@@ -9,11 +9,11 @@ import type { Session } from './session.ts'
 /** Errors: `stack.blocked` after printing a plan that cannot be deployed. */
 export async function showPlan(session: Session, source: StackSource, report: Report): Promise<StackPlan> {
   const { client, connectionId, options, terminal } = session
-  const { stack, prune, resolveImage } = options
+  const { stack, prune, resolveImage, renewCredentials } = options
   if (options.withRegistryAuth && options.cluster !== undefined)
     await assertRegistryCredentials(session, source)
   const plan = await client.stacks.plan(
-    { connectionId, stack, source, prune, resolveImage, versionObjects: true },
+    { connectionId, stack, source, prune, resolveImage, renewCredentials, versionObjects: true },
     { signal: session.startDeadline() },
   )
   report.changes = hasChanges(plan)

@@ -19,8 +19,12 @@ export async function runInProcess(verb: StackVerb, args: readonly string[]): Pr
       err('Exiting now. Changes that Docker has accepted continue on the cluster.')
       process.exit(1)
     })
+  const outputErrors: Error[] = []
   // A closed pipe, as with `| head`, must not stop a deploy halfway.
-  for (const stream of [stdout, stderr]) stream.on('error', () => {})
+  stderr.on('error', () => {})
+  stdout.on('error', (error: NodeJS.ErrnoException) => {
+    if (error.code !== 'EPIPE') outputErrors.push(error)
+  })
   // Timers for retries and timeouts do not keep a process alive.
   setInterval(() => {}, 60_000)
 
@@ -40,6 +44,11 @@ export async function runInProcess(verb: StackVerb, args: readonly string[]): Pr
     confirm: stdin.isTTY && stderr.isTTY ? confirm : null,
     interrupt: interrupt.signal,
   })
-  await Promise.all([stdout, stderr].map((stream) => new Promise((flushed) => stream.write('', flushed))))
-  process.exit(code)
+  await flush(stdout)
+  const [outputError] = outputErrors
+  if (outputError) err(`Error: The command finished, but its output is incomplete (${outputError.message}).`)
+  await flush(stderr)
+  process.exit(outputError ? 1 : code)
 }
+
+const flush = (stream: NodeJS.WriteStream) => new Promise((flushed) => stream.write('', flushed))

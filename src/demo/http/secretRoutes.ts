@@ -72,6 +72,7 @@ async function create({ simulation: { cluster }, body }: RouteContext, kind: Kin
     },
   }
   getCollection(cluster, kind).set(created.ID, created)
+  if (kind === 'secret') cluster.secretValues.set(created.ID, Data ?? '')
   cluster.emit(kind, 'create', created.ID, { name: Name })
   return { status: 201, json: { ID: created.ID } }
 }
@@ -82,11 +83,14 @@ async function update(
   kind: Kind,
 ): Promise<RouteResponse> {
   const version = parseVersion(query.get('version'), kind)
-  const { Name, Labels } = await body(bodySchema)
+  const { Name, Labels, Data } = await body(bodySchema)
   const found = find(cluster, kind, params[0] ?? '')
+  const value = found.Spec.Data ?? cluster.secretValues.get(found.ID)
+  // As in Docker, the value is checked before the version.
+  if (Name !== found.Spec.Name || (Data !== undefined && Data !== value))
+    throw rpcError(400, 'InvalidArgument', 'only updates to Labels are allowed')
   if (found.Version.Index !== version)
     throw new DockerApiError(500, 'rpc error: code = Unknown desc = update out of sequence')
-  if (Name !== found.Spec.Name) throw rpcError(400, 'InvalidArgument', 'only updates to Labels are allowed')
   const changed: DemoSecret = {
     ...found,
     Version: { Index: cluster.nextIndex() },
@@ -113,6 +117,7 @@ function remove({ simulation: { cluster }, params }: RouteContext, kind: Kind): 
       )
   }
   getCollection(cluster, kind).delete(found.ID)
+  cluster.secretValues.delete(found.ID)
   cluster.emit(kind, 'remove', found.ID, { name: found.Spec.Name })
   return { status: 204 }
 }

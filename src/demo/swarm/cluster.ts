@@ -35,6 +35,8 @@ export class Cluster {
   readonly tasks = new Map<string, DemoTask>()
   readonly networks = new Map<string, DemoNetwork>()
   readonly secrets = new Map<string, DemoSecret>()
+  /** Values by secret ID. They are stored separately, so that no response includes them. */
+  readonly secretValues = new Map<string, string>()
   readonly configs = new Map<string, DemoSecret>()
   readonly events: SwarmEvent[] = []
   /** The IDs of nodes whose firewall port the user has opened. */

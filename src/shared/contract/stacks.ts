@@ -87,6 +87,8 @@ export const stacksContract = {
       resolveImage: resolveImage.default('always'),
       /** Gives a config or secret whose content changed a versioned name, instead of reporting a conflict. */
       versionObjects: z.boolean().optional(),
+      /** Sends registry credentials to unchanged services too, unless the registry rejects them. */
+      renewCredentials: z.boolean().optional(),
     }),
     stackPlan,
     {

@@ -1,6 +1,7 @@
 // An in-process SSH server for cases that are hard to trigger with sshd: prompts, multiple host keys and stalls.
 import { once } from 'node:events'
 import net from 'node:net'
+import { pipeline } from 'node:stream'
 import ssh2, { type AuthContext, type ServerChannel } from 'ssh2'
 import { endpoint, type Endpoint, type EndpointInput } from '../../shared/model/connection.ts'
 import { parseHostKey } from '../../main/core/ssh/hostKeys.ts'
@@ -26,11 +27,13 @@ export interface SshServer {
 export async function startSshServer(options: {
   keys?: ReadonlyArray<'ed25519' | 'ecdsa'>
   login: (context: AuthContext) => void
-  engine?: FakeEngine
+  engine?: Pick<FakeEngine, 'server'>
   socket?: string
   command?: (line: string) => { readonly stdout: string; readonly stderr: string; readonly status: number }
   /** The number of sessions to reject before accepting one. */
   refused?: number
+  /** Makes this server a jump host for one loopback port. */
+  forwardPort?: number
 }): Promise<SshServer> {
   const pairs = (options.keys ?? ['ed25519']).map((type) => keyPair(type))
   const open = new Set<ssh2.Connection>()
@@ -50,6 +53,12 @@ export async function startSshServer(options: {
       // An http.Server accepts any duplex stream as a connection.
       options.engine.server.emit('connection', Object.assign(channel, socketMethods))
     })
+    if (options.forwardPort !== undefined)
+      client.on('tcpip', (accept, reject, { destPort }) => {
+        if (destPort !== options.forwardPort) return reject()
+        const channel = accept()
+        pipeline(channel, net.connect(destPort, '127.0.0.1'), channel, () => {})
+      })
     const { command } = options
     const [socket] = sockets.splice(0)
     if (!command || !socket) return

@@ -81,6 +81,7 @@ export interface PlanOptions {
   /** The revision whose images should be pinned. */
   readonly rollbackTarget?: StoredRevision
   readonly isUnattended?: boolean
+  readonly renewCredentials?: boolean | undefined
   /** Extra findings to include, such as loader warnings or an outdated file. */
   readonly findings: readonly PlanFinding[]
 }
@@ -147,6 +148,11 @@ export async function makePlan(
   }
   const secrets = planObjects('secret', requests.secrets, live, { ...facts, given: options.hasSecretValue })
   const configs = planObjects('config', requests.configs, live, { ...facts, given: () => true })
+  const imagesToRenew = new Set<string>()
+  if (options.renewCredentials)
+    for (const image of new Set(requests.services.map(({ spec }) => imageIn(spec))))
+      if (!resolvedImages.get(image)?.isLoginRefused && (await logins(image)) !== null)
+        imagesToRenew.add(image)
   const services = planServices(
     requests,
     live,
@@ -156,6 +162,7 @@ export async function makePlan(
     state,
     options.isSameSecret,
     options.isUnattended,
+    imagesToRenew,
   )
   const { wanted } = services
 

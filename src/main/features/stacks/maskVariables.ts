@@ -57,11 +57,17 @@ export function maskFields(values: readonly string[], fields: readonly PlanField
     if (before === undefined || after === undefined) return field
     // Also mask the previous value. If it was deployed with the Docker CLI, Swarmdeck may not know that it is
     // secret.
-    const now = before !== null && before === field.now && after !== field.after ? MASKED_VALUE : before
+    const now =
+      before !== null && countNewMasks(field.now, before) < countNewMasks(field.after, after)
+        ? MASKED_VALUE
+        : before
     const isSame = now !== null && now === after && field.now !== field.after
     return { ...field, now, after: isSame ? `${now} (another value)` : after }
   })
 }
+
+const countNewMasks = (original: string | null, masked: string | null): number =>
+  (masked ?? '').split(MASKED_VALUE).length - (original ?? '').split(MASKED_VALUE).length
 
 export function maskText(values: readonly string[], text: string): string {
   return values.reduce(

@@ -90,7 +90,13 @@ export function stackPlanHandlers({
       const resolved = withInheritedVariables(request.source, stacks)
       const context = await getPlanContext(request.connectionId, signal)
       const versioned = request.versionObjects
-        ? await versionObjects(context.engine, request.stack, resolved.source, signal)
+        ? await versionObjects(
+            context.engine,
+            clusters.connection(request.connectionId),
+            request.stack,
+            resolved.source,
+            signal,
+          )
         : {}
       return (await planSource(context, { ...request, ...resolved, ...versioned }, signal)).plan
     },

@@ -23,7 +23,10 @@ import { type LiveService, networkNames, type LiveSwarm } from './liveStack.ts'
 import type { LookedUpImage } from './lookUpImages.ts'
 import { getRedeployEffect } from './redeployEffect.ts'
 
-/** @param hasLogin whether Swarmdeck last deployed the service with these credentials, or null if unknown */
+/**
+ * @param hasLogin whether Swarmdeck last deployed the service with these credentials, or null if unknown
+ * @param imagesToRenew images whose services always receive the current registry credentials
+ */
 export function planServices(
   requests: StackRequests,
   live: LiveSwarm,
@@ -33,6 +36,7 @@ export function planServices(
   state: ClusterState,
   hasLogin: (id: string, login: string) => boolean | null,
   isUnattended = false,
+  imagesToRenew: ReadonlySet<string> = new Set(),
 ): { readonly items: PlanItem[]; readonly wanted: DesiredService[]; readonly digests: FieldDigests } {
   const tasks = new Map<string, number>()
   for (const { serviceId, phase } of state.tasks.values()) {
@@ -57,7 +61,8 @@ export function planServices(
       tasks,
       nodes: findEligibleNodes(name, spec, nodes).length,
     }
-    const renewsCredentials = hasNewerCredentials(existing, image, found, hasLogin)
+    const mustRenew = imagesToRenew.has(image)
+    const renewsCredentials = mustRenew || hasNewerCredentials(existing, image, found, hasLogin)
     const resends = !isUnattended || (existing !== null && isFailedJob(existing, state))
     const change = planService(
       name,
@@ -78,7 +83,7 @@ export function planServices(
       image,
       // Use the image from the final spec, not from the stack file. If the registry lookup is skipped, the spec
       // may keep an image that was set manually.
-      keepsLogin: keepsCredentials(existing, imageOf(spec), found),
+      keepsLogin: !mustRenew && keepsCredentials(existing, imageOf(spec), found),
       ...(found?.failure !== undefined && { lookupError: found.failure.reason }),
     }
     return { change, wanted }

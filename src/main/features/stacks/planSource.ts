@@ -40,6 +40,7 @@ export interface PlanRequest {
   readonly rollbackTarget?: StoredRevision
   /** True for automatic deploys, which skip unchanged services. */
   readonly isUnattended?: boolean
+  readonly renewCredentials?: boolean | undefined
 }
 
 export interface PlanContext {

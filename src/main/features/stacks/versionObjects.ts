@@ -1,6 +1,8 @@
 // Names each config and secret after the deployed version that has its content, or after the next free version.
 // Only the swarm is consulted, so the result is the same on a computer without a deploy history.
 import { renameFileObject } from '../../../shared/compose/renameFileObject.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { Connection } from '../../../shared/model/connection.ts'
 import type { StackSource } from '../../../shared/model/stack.ts'
 import { byVersion, nextVersionName, versionOf } from '../../../shared/swarm/objectVersion.ts'
 import { engineName } from '../../core/compose/convert/convertContext.ts'
@@ -12,8 +14,10 @@ import { toSwarmError } from '../../core/docker/swarmError.ts'
 import { isOutOfSequence } from '../services/index.ts'
 import { readLiveSwarm, type LiveObject, type LiveSwarm } from './liveStack.ts'
 
+/** Errors: `connection.readOnly` if a secret must be compared, Docker errors. */
 export async function versionObjects(
   engine: Engine,
+  connection: Pick<Connection, 'name' | 'readOnly'>,
   stack: string,
   original: StackSource,
   signal: AbortSignal,
@@ -39,6 +43,12 @@ export async function versionObjects(
         .filter(({ name }) => name === declared || (!claimed.has(name) && isLaterVersion(name, declared)))
         .toSorted((a, b) => Number(used.has(b.name)) - Number(used.has(a.name)) || byVersion(a, b))
       if (versions.length === 0) continue
+      if (connection.readOnly && versions.some(({ data }) => data === null))
+        throw new AppError(
+          'connection.readOnly',
+          `${connection.name} is read-only, so the secret ${declared} cannot be compared with its file.`,
+          { hint: 'The comparison requires an update request. Use a connection that allows changes.' },
+        )
       const match = await findByContent(engine, versions, Buffer.from(object.data).toString('base64'), signal)
       if (match !== null) matchingIds.add(match.id)
       const name = match?.name ?? nextVersionName(declared, [...all.map((each) => each.name), ...claimed])

@@ -112,6 +112,8 @@ export function createMoveFeature(
     return true
   }
 
-  for (const { id, isForeign } of readEntries()) if (!isForeign) schedule(id, POLL_INTERVAL_MS)
+  // A terminal command could exit in the middle of a recovery.
+  if (!deps.isOneShot)
+    for (const { id, isForeign } of readEntries()) if (!isForeign) schedule(id, POLL_INTERVAL_MS)
   return { actions: bindTools(moveActions, extendTools) }
 }
