@@ -60,7 +60,7 @@ export async function callWebhook(address: string, message: Message, fetchUrl = 
   if (waitMs === null) throw new AppError('alert.undelivered', `${host} rejected the message: ${summary}`)
   throw new AppError(
     'alert.undelivered',
-    `${host} is not accepting messages for ${Math.ceil(waitMs / 1000)} s: ${summary}`,
+    `${host} is not accepting messages for the next ${Math.ceil(waitMs / 1000)} s: ${summary}`,
     { details: { waitMs }, hint: 'No action is needed. Swarmdeck retries after that time.' },
   )
 }

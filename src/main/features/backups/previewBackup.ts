@@ -104,7 +104,7 @@ function describeInterruptions(
   }
   const databases = [...new Set(volumes.flatMap((item) => item.databases.map(({ name }) => name)))]
   const pauseReason = {
-    run: `${formatList(databases)} ${isOrAre(databases.length)} copied as files, and the files of a running database are inconsistent. `,
+    run: `${formatList(databases)} ${isOrAre(databases.length)} copied as files, and a copy of a running database can be inconsistent. `,
     pause: '',
     stop: 'Global services, jobs and standalone containers are paused instead of stopped. ',
   }[meanwhile]

@@ -203,7 +203,7 @@ export function backupSteps(
       ...(wasStopped && !hasRejoined
         ? [
             context.autolock
-              ? `${name} may still be locked; to fix it, run there: docker swarm unlock`
+              ? `${name} may still be locked; to fix it, run this command on that node: docker swarm unlock`
               : `${name} has not rejoined the swarm yet; to check it, run: docker node ls`,
           ]
         : []),

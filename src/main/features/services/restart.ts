@@ -131,7 +131,7 @@ function runOncePreview({ service }: ServiceContext): PreviewBody {
       : `${pluralize(count, 'task')} ${count === 1 ? 'runs' : 'run'}`
   return {
     title: `Run ${name}?`,
-    intro: 'Docker never restarts the tasks of this service, so it runs as a job.',
+    intro: 'Docker never restarts the tasks of this service, so Swarmdeck treats the service as a job.',
     consequences: [
       consequence(
         'busy',

@@ -125,7 +125,7 @@ describe.skipIf(!canStartLab)('restricting the swarm ports', { timeout: TIMEOUT_
   })
 
   it('undoes rules that break the network, and rules whose test is stopped', async () => {
-    // node2's overlay packets arrive from an address that no node has.
+    // node2's overlay packets arrive from an address that belongs to no swarm member.
     const nat = `POSTROUTING -p udp --dport 4789 -j SNAT --to-source ${lab.address('node3')}`
     await run('node2', `iptables -t nat -I ${nat}`)
     const failed = await app.runToEnd({ kind: 'cluster.restrictPorts' })

@@ -66,7 +66,7 @@ export class OfflineJob {
     if (!this.#isPending) return []
     const problem = this.#failedToStart ? 'did not start' : 'was stopped and should restart automatically'
     return [
-      `Docker on ${this.machine} ${problem}; if it is not running, run there: sudo systemctl start docker`,
+      `Docker on ${this.machine} ${problem}; if it is not running, run this command on that node: sudo systemctl start docker`,
     ]
   }
 
