@@ -32,7 +32,7 @@ export async function bench({ rounds = 3 }: { rounds?: number }): Promise<void> 
   const text = [
     '# The command line, as whole processes',
     '',
-    `\`npm run bench -- cli\`. Medians of ${HELP_ROUNDS} starts and ${rounds} deploys over SSH. ${dockerVersion}.`,
+    `\`npm run bench -- cli --rounds ${rounds}\`. Medians of ${HELP_ROUNDS} starts, and of one deploy over SSH per round. ${dockerVersion}.`,
     'Docker verifies the services one after another, and Swarmdeck verifies them at the same time.',
     `${cpus().length} CPUs (${cpus()[0]?.model ?? 'unknown'}), load ${loadavg()[0]?.toFixed(1) ?? '?'}.`,
     '',
