@@ -20,7 +20,7 @@ export interface FollowDeps {
 
 const POLL_INTERVAL_MS = 1000
 
-/** Plans for changes that Docker carries out by itself while Swarmdeck polls their progress. */
+/** Plans for changes that Docker applies in the background while Swarmdeck polls their progress. */
 export type PolledPlan = Exclude<FollowPlan, { kind: 'nothing' | 'steps' }>
 
 /**

@@ -7,7 +7,7 @@ import { withObjectIds } from '../../core/compose/convert/fileObjects.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { imageOf, readService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { prepareStackFileChange, readLiveSwarm, saveChangedFile, type LiveSwarm } from '../stacks/index.ts'
-import { constraintsOf } from './nodeMapping.ts'
+import { constraintsOf } from '../storage/index.ts'
 import type { RebuildTools } from './rebuildTools.ts'
 import type { VolumeRestore } from './restoreVolumes.ts'
 

@@ -13,10 +13,10 @@ import type { ClusterState } from '../../core/state/clusterState.ts'
 import { imageOf, readService } from '../../core/state/read/rawService.ts'
 import { labelsOf } from '../apps/index.ts'
 import { findSizeDrops, type StoredBackup } from '../backups/index.ts'
-import { movedSpec } from '../storage/index.ts'
+import { constraintsOf, movedSpec } from '../storage/index.ts'
 import { checkServiceStep } from './checkServices.ts'
 import { moveStep, type VolumeReplacement } from './moveServices.ts'
-import { constraintsOf, isNode, mapSpec, pinSpec } from './nodeMapping.ts'
+import { isNode, mapSpec, pinSpec } from './nodeMapping.ts'
 import {
   describeList,
   describePlacement,

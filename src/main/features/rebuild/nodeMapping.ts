@@ -6,6 +6,7 @@ import { eligibleNodes, labelKeyOf, meetsConstraints } from '../../../shared/swa
 import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { labelsOf } from '../apps/index.ts'
 import { pinConstraints } from '../backups/index.ts'
+import { constraintsOf, withConstraints } from '../storage/index.ts'
 
 export type OldNode = Pick<SwarmNode, 'id' | 'hostname' | 'role' | 'architecture' | 'labels'>
 export type NodeMapping = ReadonlyArray<{ readonly from: OldNode; readonly to: SwarmNode }>
@@ -89,7 +90,6 @@ export const mapConstraints = (text: string, mapping: NodeMapping): string =>
 const isImageConstraint = (constraint: string): boolean =>
   labelKeyOf(constraint)?.startsWith(imageLabelPrefix) === true
 
-export const constraintsOf = (spec: RawSpec): string[] => spec.TaskTemplate.Placement?.Constraints ?? []
 /**
  * Returns the placement constraints, except the one that restricts an app to the nodes that have its
  * image. That constraint is not needed, because the restore copies the image to the nodes.
@@ -97,16 +97,12 @@ export const constraintsOf = (spec: RawSpec): string[] => spec.TaskTemplate.Plac
 export const placementOf = (spec: RawSpec): string[] =>
   constraintsOf(spec).filter((each) => !isImageConstraint(each))
 
-const withConstraints = (spec: RawSpec, Constraints: string[]): RawSpec =>
-  Constraints.join() === constraintsOf(spec).join()
-    ? spec
-    : {
-        ...spec,
-        TaskTemplate: { ...spec.TaskTemplate, Placement: { ...spec.TaskTemplate.Placement, Constraints } },
-      }
+/** Returns the same spec if the constraints are unchanged. */
+const replaceConstraints = (spec: RawSpec, constraints: readonly string[]): RawSpec =>
+  constraints.join() === constraintsOf(spec).join() ? spec : withConstraints(spec, constraints)
 
 export function mapSpec(spec: RawSpec, mapping: NodeMapping): RawSpec {
-  const mapped = withConstraints(
+  const mapped = replaceConstraints(
     spec,
     constraintsOf(spec).map((each) => mapConstraints(each, mapping)),
   )
@@ -137,12 +133,12 @@ export function pinSpec(
   )
     return spec
   if (dataNodes.every(({ id }) => id === first.id))
-    return withConstraints(spec, [
+    return replaceConstraints(spec, [
       ...pinConstraints(first, placementOf(spec), { nodes }),
       ...constraintsOf(spec).filter(isImageConstraint),
     ])
   const others = eligibleNodes(nodes.values(), placementOf(spec)).filter(
     ({ id }) => !dataNodes.some((node) => node.id === id),
   )
-  return withConstraints(spec, [...constraintsOf(spec), ...others.map(({ id }) => `node.id!=${id}`)])
+  return replaceConstraints(spec, [...constraintsOf(spec), ...others.map(({ id }) => `node.id!=${id}`)])
 }

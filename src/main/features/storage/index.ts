@@ -14,7 +14,14 @@ export { createMoveFeature } from './move/moveFeature.ts'
 export { holdsPin, MOVE_HELPER_PREFIX, type VolumeRelocation } from './move/moveRecord.ts'
 export { resolveVolume } from './resolveVolume.ts'
 export { movedSpec, moveServiceStep, type PrepareFileSave, type VolumeMove } from './moveService.ts'
-export { checkPin, pinService, removePin, removePinCommand } from './nodePin.ts'
+export {
+  checkPin,
+  constraintsOf,
+  pinService,
+  removePin,
+  removePinCommand,
+  withConstraints,
+} from './nodePin.ts'
 export { listNodeContainers, listNodeVolumes, type EngineContainer } from './nodeVolumes.ts'
 export { passwordFingerprint } from './passwordFingerprint.ts'
 export { pinStore, type PinStore } from './pinStore.ts'

@@ -13,7 +13,8 @@ import { changeService, readMountedTasks } from '../services/index.ts'
 
 type Nodes = ReadonlyMap<string, SwarmNode>
 
-const constraintsOf = (spec: RawSpec): readonly string[] => spec.TaskTemplate.Placement?.Constraints ?? []
+export const constraintsOf = (spec: RawSpec): readonly string[] =>
+  spec.TaskTemplate.Placement?.Constraints ?? []
 export const ownConstraints = (spec: RawSpec, pin: Pin | null): string[] =>
   constraintsOf(spec).filter((each) => pin?.constraints.includes(each) !== true)
 export const withConstraints = (spec: RawSpec, constraints: readonly string[]): RawSpec => ({
