@@ -1,4 +1,4 @@
-// Runs test jobs from one queue, several at a time, because lab tests mostly wait for the swarm.
+// Runs test jobs from one queue. Several jobs run at once, because they mostly wait for their test swarms.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { z } from 'zod'

@@ -31,7 +31,7 @@ test.each([
   expect(results.finish()).toBe(code)
 })
 
-test('a part without tests fails, unless --grep narrowed it', () => {
+test('a test group without tests fails, unless --grep filtered them out', () => {
   expect(requireTests(empty, { tag: 'core' }).counts.failed).toBe(1)
   expect(requireTests(empty, { grep: 'drain' })).toBe(empty)
   expect(requireTests(passed, {})).toBe(passed)

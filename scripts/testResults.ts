@@ -8,7 +8,7 @@ export class TestResults {
   readonly #strict: boolean
   readonly #print: (text: string) => void
 
-  /** @param strict whether a missing lab, Chromium or Electron fails the run */
+  /** @param strict if true, the run fails when the test swarm (lab), Chromium or Electron is unavailable */
   constructor(strict = Boolean(process.env.CI), print: (text: string) => void = console.log) {
     this.#strict = strict
     this.#print = print

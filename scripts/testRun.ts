@@ -1,5 +1,5 @@
-// Holds the shared resources of a test run: packages, the build, Electron and base systems. Each is prepared
-// once, when a test first needs it.
+// Holds the resources that the tests of one run share: system packages, the build, Electron and the root file
+// systems of the test nodes. Each resource is prepared once, when a test first needs it.
 import { mkdirSync, rmSync } from 'node:fs'
 import { constants } from 'node:os'
 import { join } from 'node:path'
@@ -12,8 +12,8 @@ import { TestResults } from './testResults.ts'
 import { failure, type Outcome, prepareSpecHosts } from './testRunners.ts'
 
 /**
- * Environment variables that tell tests where their lab is. If there is no lab, `SWARMDECK_NO_LAB` holds the
- * reason.
+ * Environment variables that tell tests how to reach their test swarm. If no swarm can be started,
+ * `SWARMDECK_NO_LAB` holds the reason.
  */
 export type LabEnvironment = Readonly<Record<string, string>>
 
@@ -22,7 +22,7 @@ export class TestRun {
   readonly #packages: RequiredPackages
   readonly #results: TestResults
 
-  /** Empties test-results. Child processes and labs are stopped when this process exits. */
+  /** Empties the test-results folder. Stops all child processes and test swarms when this process exits. */
   constructor({ packages = labPackages, strict }: { packages?: RequiredPackages; strict?: true } = {}) {
     this.#packages = packages
     this.#results = new TestResults(strict)
@@ -60,7 +60,7 @@ export class TestRun {
     if ((await this.#whyNoLab()) === null) await Promise.all(suites.map(makeBase))
   }
 
-  /** The environment for tests that call `freshLab`. */
+  /** Returns the environment variables that let a test start a separate swarm with `freshLab`. */
   async allowOwnLabs(): Promise<LabEnvironment> {
     const reason = await this.#whyNoLab()
     return reason === null ? { SWARMDECK_OWN_LABS: '1' } : { SWARMDECK_NO_LAB: reason }
@@ -80,7 +80,7 @@ export class TestRun {
     }
   }
 
-  /** Runs one part and prints its result. An exception fails only this part. */
+  /** Runs one group of tests and prints its result. If `work` throws, the group fails and the run continues. */
   async part(name: string, work: () => Promise<Outcome>): Promise<void> {
     const start = performance.now()
     const outcome = await work().catch((error: unknown) => failure(String(error)))

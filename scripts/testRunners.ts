@@ -15,7 +15,7 @@ export interface Outcome {
   readonly output: string
   readonly failures?: readonly Failure[]
   readonly files?: readonly FileTime[]
-  /** A type, lint or format check, which does not count as a selected test. */
+  /** True for a type, lint or format check. These are ignored when checking that at least one test ran. */
   readonly isStaticCheck?: boolean
 }
 
@@ -38,9 +38,9 @@ interface RunnerOptions {
   readonly env?: Readonly<Record<string, string>>
   /** Defaults to all files in the project. */
   readonly files?: readonly string[]
-  /** Only tests with this tag, such as `core`. */
+  /** Runs only the tests with this tag, such as `core`. */
   readonly tag?: string
-  /** Only tests whose name contains this. */
+  /** Runs only the tests whose name matches this regular expression. */
   readonly grep?: string | undefined
   /** Prints the output live, in addition to capturing it. */
   readonly show?: boolean
@@ -73,7 +73,7 @@ export async function vitest(
       ...(options.grep === undefined ? [] : ['-t', options.grep]),
       ...(options.files ?? []),
     ],
-    // Vitest ignores FORCE_COLOR=0.
+    // Vitest ignores FORCE_COLOR=0, so NO_COLOR is needed to turn off colors.
     { ...options, env: { NO_COLOR: '1', ...options.env } },
   )
   const read = readReport(report, code)
@@ -83,7 +83,7 @@ export async function vitest(
   return requireTests({ output, ...read, counts }, options)
 }
 
-/** The environments (Electron, Chromium) in which specs can run on this computer. */
+/** The environments (Electron, Chromium) in which Playwright tests can run on this computer. */
 export interface SpecHosts {
   /** Projects of playwright.config.ts. */
   readonly projects: readonly ('electron' | 'browser')[]
@@ -109,14 +109,14 @@ export async function prepareSpecHosts(): Promise<SpecHosts> {
   }
 }
 
-/** Runs the specs. `name` is the report's file name. */
+/** Runs the end-to-end tests. `name` is the report's file name. */
 export async function playwright(
   name: string,
   hosts: SpecHosts,
   options: RunnerOptions & {
     /** How many specs run at once. */
     readonly workers?: number
-    /** Only the specs with the tag `@lab`, or only those without it. */
+    /** `lab` runs only the tests tagged `@lab`. `demo` runs all other tests. */
     readonly engine?: 'lab' | 'demo'
   },
 ): Promise<Outcome> {

@@ -1,7 +1,7 @@
-// `npm run test:templates`: deploys every built-in template with its real images on a one-node lab. The lab has its own
-// engine, so a Docker installation on this machine is not used.
+// `npm run test:templates`: deploys every built-in template with its real images on a one-node test swarm.
+// That swarm runs a separate Docker Engine, so a Docker installation on this computer is not used.
 //   npm run test:templates -- ntfy ghost       only these templates
-//   npm run test:templates -- --image IMAGE    replaces every image with a lab image, to test the harness itself
+//   npm run test:templates -- --image IMAGE    replaces every image with IMAGE, to test this script itself
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'

@@ -1,6 +1,6 @@
 // `npm run test:vm`: runs the tests that need NFS or IPVS on a swarm in a virtual machine (e2e/lab/vm-lab.sh).
 // The disk image is built once. The VM boots in one to three minutes, and always shuts down when this process exits.
-//   npm run test:vm -- restore     only files whose path contains this
+//   npm run test:vm -- restore     runs only the files whose path contains "restore"
 import { mkdirSync } from 'node:fs'
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'

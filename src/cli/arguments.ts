@@ -1,4 +1,4 @@
-// Parses the `swarmdeck` command line. The browser host parses the options of `swarmdeck serve` itself.
+// Parses the `swarmdeck` command line. The options of subcommands, such as `serve`, are passed on unparsed.
 import { parseArgs } from 'node:util'
 import { findClosest } from '../main/core/compose/validate/suggest.ts'
 
@@ -41,7 +41,7 @@ export type Command =
 export function parseCommand(args: readonly string[]): Command {
   const [verb, ...rest] = args
   if (verb === 'serve' || verb === 'service') return { kind: verb, args: rest }
-  // The Docker CLI takes its connection options before the command, so scripts have them there.
+  // The Docker CLI takes -H and --context before the command. Accept that order too, for existing scripts.
   const verbAt = /^(-H|--host|--context)$/.test(verb ?? '')
     ? 2
     : /^(-H|--host=|--context=)/.test(verb ?? '')

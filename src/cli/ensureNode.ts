@@ -7,7 +7,7 @@ import nodePackages from '../../scripts/node/package.json' with { type: 'json' }
 import { runInstead } from '../main/core/platform/endWithParent.mjs'
 import { errorMessage } from '../shared/util/errorMessage.ts'
 
-/** The npm packages that contain the Node binary, and their versions. They exist only for Linux. */
+/** Maps each npm package that contains a Node binary to its version. Only Linux packages are listed. */
 const packages: Readonly<Record<string, string>> = nodePackages.optionalDependencies
 
 /** Returns the cached executable, downloading it if needed. On failure, prints the reason and returns null. */

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 // Entry point for `swarmdeck`, `npm start` and `npm run serve`. Opens a window if Electron is available, and
-// falls back to the browser. Static imports here must work on old Node versions: only the browser host needs
-// a recent one. Other modules load on demand, so that `--help` starts quickly.
+// falls back to the browser. Static imports here must work on old Node versions, because they load before the
+// version check. Other modules load on demand, so that `--help` starts quickly.
 import { resolve } from 'node:path'
 import { parseCommand, usage } from './arguments.ts'
 
@@ -31,7 +31,7 @@ else if (command.kind === 'stack') {
   })
 } else if (command.kind === 'refused') {
   console.error(`swarmdeck: ${command.reason}\n${usage}`)
-  // A pipeline would mistake exit code 2 for a plan with changes.
+  // Usage errors exit with 1 instead of the usual 2, because `plan --exit-code` uses 2 to report changes.
   process.exitCode = 1
 } else {
   const problem = await openWindow(command.forWindow)
@@ -81,7 +81,7 @@ function explainMissingElectron(electronPackage: string | null): string {
     : 'Electron could not be downloaded. To use a local copy, set ELECTRON_OVERRIDE_DIST_PATH to the folder of its executable.'
 }
 
-/** Runs the browser host in this process, so that it shares the command's signals, exit code and stdout. */
+/** Runs the web server in this process, so that it shares the command's signals, exit code and stdout. */
 async function serve(args: readonly string[]): Promise<void> {
   process.exitCode = undefined
   await runOnSupportedNode(['serve', ...args], async () => {

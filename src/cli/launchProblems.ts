@@ -15,7 +15,7 @@ export function findLaunchProblem(electron: string, args: readonly string[]): st
   return isSandboxBlocked(electron, '/') ? describeBlockedSandbox(electron) : null
 }
 
-/** Recognizes startup failures in Electron's stderr. Returns null for any other exit. */
+/** Explains a known startup failure in Electron's stderr. Returns null if the output shows no such failure. */
 export function explainLaunchFailure(electron: string, stderr: string): string | null {
   if (/SUID sandbox helper|No usable sandbox/.test(stderr)) return describeBlockedSandbox(electron)
   const library = /error while loading shared libraries: ([^\s:]+)/.exec(stderr)?.[1]

@@ -1,5 +1,5 @@
-// `swarmdeck service` installs the browser host as a systemd service. Every change is modeled as a step, so
-// that `--dry-run` can print it instead of running it.
+// `swarmdeck service` installs Swarmdeck's web server as a systemd service. Every change to the system is
+// described as a `Step`, so that `--dry-run` can print the change instead of making it.
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, realpathSync, statSync, writeFileSync } from 'node:fs'
 import { hostname, userInfo } from 'node:os'
@@ -36,7 +36,7 @@ export interface HostInfo {
   readonly isWorldReadable: (path: string) => boolean
 }
 
-/** The steps can be run again to change the version, port or account. */
+/** These steps are safe to run over an existing installation, to change its version, port or account. */
 export function installSteps({ port, user }: { port: number; user: string }, host: HostInfo): Step[] {
   const { node, script } = host
   // The `out` folder contains the whole application.

@@ -13,7 +13,7 @@ import type { Handlers } from '../shared/contract/index.ts'
 import { AppError } from '../shared/errors.ts'
 import type { Service } from '../shared/model/service.ts'
 
-/** Apps without auto-deploy also have undeployed commits. */
+/** Lists an app's commits, newest first. If auto-deploy is off, the list starts with two undeployed commits. */
 function commitsOf({ versions, autoDeploy }: App): RepositoryCommit[] {
   const minute = Math.floor(Date.now() / 60_000) * 60_000
   const minutesAgo = (minutes: number): string => new Date(minute - minutes * 60_000).toISOString()

@@ -32,7 +32,7 @@ export class Clock {
     return new Date(timeMs).toISOString().replace('Z', `${nanos}Z`)
   }
 
-  /** Runs once, `ms` of simulated time from now. */
+  /** Schedules `run` to be called once, after `ms` milliseconds of simulated time. */
   after(ms: number, run: () => void): Alarm {
     this.#order += 1
     const alarm: Alarm = { due: this.#now + Math.max(0, ms) / this.#speed, order: this.#order, run }
@@ -45,7 +45,7 @@ export class Clock {
   }
 
   /**
-   * Runs every alarm that is due by `now`. During each callback, the clock shows that alarm's scheduled time.
+   * Runs every timer that is due by `now`. During each callback, the clock shows that timer's scheduled time.
    * The clock never moves backward.
    */
   advance(now: number): void {
@@ -67,30 +67,30 @@ function before(left: Alarm, right: Alarm): boolean {
 
 function push(heap: Alarm[], alarm: Alarm): void {
   heap.push(alarm)
-  let timeMs = heap.length - 1
-  while (timeMs > 0) {
-    const parentAt = (timeMs - 1) >> 1
+  let index = heap.length - 1
+  while (index > 0) {
+    const parentAt = (index - 1) >> 1
     const parent = heap[parentAt]
     if (!parent || before(parent, alarm)) break
-    heap[timeMs] = parent
-    timeMs = parentAt
+    heap[index] = parent
+    index = parentAt
   }
-  heap[timeMs] = alarm
+  heap[index] = alarm
 }
 
 function pop(heap: Alarm[]): void {
   const last = heap.pop()
   if (!last || heap.length === 0) return
-  let timeMs = 0
+  let index = 0
   for (;;) {
-    const leftAt = timeMs * 2 + 1
+    const leftAt = index * 2 + 1
     const left = heap[leftAt]
     const right = heap[leftAt + 1]
     if (!left) break
     const [child, childAt] = right && before(right, left) ? [right, leftAt + 1] : [left, leftAt]
     if (before(last, child)) break
-    heap[timeMs] = child
-    timeMs = childAt
+    heap[index] = child
+    index = childAt
   }
-  heap[timeMs] = last
+  heap[index] = last
 }

@@ -213,7 +213,7 @@ describe.skipIf(process.platform === 'win32' || !hasDocker())(
     it('scales, updates and rolls back to convergence', async () => {
       const inspect = async (field: string): Promise<string> =>
         (await docker('service', 'inspect', '--format', `{{${field}}}`, 'shop_cache')).trim()
-      // The CLI waits for the monitor period after each change, 5 s by default.
+      // After each change, the CLI waits for the monitor period (5 s by default). Shorten it to speed up the test.
       await docker('service', 'update', '--detach', '--update-monitor', '100ms', 'shop_cache')
       expect(await docker('service', 'scale', 'shop_cache=4')).toContain('Service shop_cache converged')
       // Check the tasks instead of the CLI output. The CLI does not print "converged" if an update completes

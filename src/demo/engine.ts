@@ -1,4 +1,4 @@
-// Starts a simulated Docker Engine on a private socket. The app connects to it like any other engine.
+// Starts a simulated Docker Engine on a private socket. Swarmdeck connects to it as it would to a real engine.
 import { randomBytes } from 'node:crypto'
 import { chmod, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -10,7 +10,7 @@ import { startSimulation } from './simulation.ts'
 export interface DemoEngineOptions {
   readonly nodes: number
   readonly services: number
-  /** Nodes are numbered from 1. Default: `demo-node1` and so on. */
+  /** Returns the hostname for a node number, starting at 1. Default: `demo-node1`, `demo-node2` and so on. */
   readonly hostname?: (number: number) => string
   /** Default: a socket in a new private folder, or a named pipe with a random name on Windows. */
   readonly socketPath?: string

@@ -1,4 +1,5 @@
-// Runs the demo engine standalone: node src/demo/main.ts [--nodes 5] [--services 12] [--socket PATH] [--seed N] [--speed N] [--calm]
+// Runs the demo engine without the app. `--calm` turns off random task failures and job runs.
+//   node src/demo/main.ts [--nodes 5] [--services 12] [--socket PATH] [--seed N] [--speed N] [--calm]
 import { parseArgs } from 'node:util'
 import { startDemoEngine } from './engine.ts'
 

@@ -13,7 +13,7 @@ export interface Random {
   hex(length: number): string
 }
 
-/** Mulberry32, which is small, fast and good enough for a simulation. */
+/** Uses the Mulberry32 algorithm, which is small, fast and random enough for a simulation. */
 export function seededRandom(seed: number): Random {
   let state = seed >>> 0
   const next = (): number => {

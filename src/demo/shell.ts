@@ -9,7 +9,7 @@ export interface ShellOptions {
   readonly name: string
   readonly serviceName: string
   readonly user: string
-  /** Runs these commands without a prompt, then exits. `;` and `&&` separate them. */
+  /** If set, the shell runs this script and exits. Commands are separated by `;`, `&&` or newlines. */
   readonly script?: string
   readonly folder?: string
   readonly print: (text: string) => void

@@ -123,7 +123,7 @@ describe('the simulated swarm', () => {
     ).toThrow('rpc error: code = Unknown desc = update out of sequence')
   })
 
-  it('moves tasks off a drained node and mentions it in scheduling errors', () => {
+  it('moves tasks off a drained node, and counts that node as unavailable in scheduling errors', () => {
     const simulation = startQuietSimulation()
     const { cluster, orchestrator } = simulation
     const node = findNode(cluster, 'demo-node4')

@@ -9,14 +9,14 @@ import { Orchestrator } from './swarm/orchestrator.ts'
 export interface SimulationOptions {
   readonly nodes: number
   readonly services: number
-  /** Nodes are numbered from 1. Default: `demo-node1` and so on. */
+  /** Returns the hostname for a node number, starting at 1. Default: `demo-node1`, `demo-node2` and so on. */
   readonly hostname?: (number: number) => string
   readonly seed?: number
   /** A multiplier: 2 runs the simulation twice as fast. */
   readonly speed?: number
   /** Whether random failures and job runs occur. Turn this off for deterministic tests. Default: true. */
   readonly life?: boolean
-  /** The simulated time after the warm-up, in epoch milliseconds. */
+  /** The time on the simulated clock when `startSimulation` returns, in epoch milliseconds. */
   readonly now: number
 }
 
@@ -26,7 +26,7 @@ export interface Simulation {
   advance(now: number): void
 }
 
-/** The simulation starts this far in the past, so that a job has already run and a task has crashed. */
+/** The simulation starts this far in the past, so that the demo opens with a finished job and a crashed task. */
 const WARM_UP_MS = 180_000
 
 export function startSimulation(options: SimulationOptions): Simulation {

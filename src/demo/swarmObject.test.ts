@@ -74,7 +74,7 @@ describe('the swarm', () => {
     expect(info).not.toContain(JoinTokens.Worker)
   })
 
-  it('changes one token at a time when it is rotated', async () => {
+  it('rotates one join token without changing the other', async () => {
     const before = (await swarm()).JoinTokens
     expect((await update({}, '&rotateWorkerToken=true')).status).toBe(200)
     const after = (await swarm()).JoinTokens

@@ -1,4 +1,4 @@
-// Tests the whole application without a desktop or browser host: saved connections and actions on the demo swarm.
+// Tests the backend directly, without Electron or the web server, using the demo swarm.
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

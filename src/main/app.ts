@@ -1,4 +1,5 @@
-// Creates the features in dependency order and combines them. Used by both the desktop app and the browser host.
+// Creates all features in dependency order and combines them into the backend. The desktop app and the web
+// server both use this backend.
 import { contract, type Handlers } from '../shared/contract/index.ts'
 import { NO_CLUSTER } from '../shared/model/alert.ts'
 import type { Volume } from '../shared/model/volume.ts'
@@ -59,8 +60,8 @@ export interface App {
   readonly receiveWebhook: ReceiveWebhook
   status(): AppStatus
   /**
-   * Subscribes to status changes and returns an unsubscribe function. Changes to the work in progress are
-   * reported immediately. Changes to the counts in `AppStatus` are reported within a few seconds.
+   * Subscribes to status changes and returns an unsubscribe function. A change to `runningWork` is reported
+   * immediately. Changes to the other fields of `AppStatus` are reported within a few seconds.
    */
   onStatusChange(listener: () => void): () => void
   /** Call when the computer wakes up or comes back online. */
@@ -90,7 +91,7 @@ interface AllFeatures {
   readonly tools: GetTools
 }
 
-/** Opens the store in `deps.dataDir`. Errors: `store.failed`. */
+/** Opens the database in `deps.dataDir`. Throws `store.failed` if the database cannot be opened. */
 export async function createApp(deps: AppDeps): Promise<App> {
   // These bindings let a feature call another feature that is created after it.
   const lateBindings = {
@@ -108,7 +109,8 @@ export async function createApp(deps: AppDeps): Promise<App> {
   const { store, clusters, nodeLinks } = core
   const run: RunAction = (...args) => lateBindings.operations.get().operations.run(...args)
   const tools: GetTools = (...args) => lateBindings.all.get().tools(...args)
-  // Action previews refresh every few seconds, so they must not retry credentials that a node has rejected.
+  // Previews refresh every few seconds. Do not let them retry credentials that a node has rejected, because
+  // every refresh would be another failed login.
   const previewTools: GetTools = (connection, caller) => ({
     ...tools(connection, caller),
     nodeHost: (nodeId, signal) => nodeLinks.hostUnlessRefused(connection.id, nodeId, signal),
@@ -317,7 +319,8 @@ export async function createApp(deps: AppDeps): Promise<App> {
     const connected = saved.filter((id) => !disconnected.has(id))
     const sum = (ids: readonly string[], count: (id: string) => number): number =>
       ids.reduce((total, id) => total + count(id), 0)
-    // Only the Swarmdeck process that holds the lease for background work runs the automation rules.
+    // If several Swarmdeck processes share a database, only the process that holds the background lock runs
+    // automation rules. The other processes report no enabled rules.
     const runsElsewhere = background !== null && !background.held && background.holder() !== null
     return {
       enabledRules: runsElsewhere

@@ -1,4 +1,5 @@
-// Runs the packed package, installed outside the checkout, with an empty home folder and only Node.js on the PATH.
+// Tests the CLI as a user installs it: from the `npm pack` archive, outside the repository. The home folder
+// is empty, and only Node.js is on the PATH.
 import { execFile, spawn, type ChildProcess } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -157,7 +158,7 @@ describe.skipIf(!hasLab)('the installed commands', { timeout: 240_000 }, () => {
     })
     expect(await run('deploy -c - stop', { input, interruptAt: 'Create stop_worker:' })).toMatchObject({
       code: 1,
-      err: expect.stringMatching(/Applied: .*stop_worker.*continue on the cluster/s),
+      err: expect.stringMatching(/Applied: .*stop_worker.*Docker continues to roll out/s),
     })
     expect(await run('deploy -d -c - away', { input })).toMatchObject({
       code: 0,

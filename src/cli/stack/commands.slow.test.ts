@@ -113,7 +113,7 @@ test('pins images as --resolve-image specifies', async () => {
   await run(2, 'plan --exit-code -c - pin')
 })
 
-test('sends credentials only with --with-registry-auth, also to an unchanged service', async () => {
+test('sends registry credentials only with --with-registry-auth, even if the service is unchanged', async () => {
   const withToken = (token: string) => ({
     DOCKER_AUTH_CONFIG: JSON.stringify({ auths: { [REGISTRY]: { auth: btoa(`ci:${token}`) } } }),
   })
@@ -199,7 +199,7 @@ test('connects through a jump host in ~/.ssh/config only if its key is known', a
   expect(manager.clients()).toBeGreaterThan(0)
 })
 
-test('leaves abandoned work for the app to recover', async () => {
+test('leaves the recovery of interrupted operations to the app', async () => {
   await run(0, 'deploy -c - left')
   const { members } = await vi.waitFor(async () => {
     const stack = await client.stacks.get({ connectionId, stack: 'left' })
@@ -227,7 +227,8 @@ test('leaves abandoned work for the app to recover', async () => {
        SELECT 'move', connection_id, 'tester', program, at, '{}', ? FROM second_tasks`,
     )
     .run(move)
-  // The app starts to recover a move after one second, so the command must run longer.
+  // Recovery of an interrupted move would start after one second. Keep the command running for longer, to
+  // prove that it does not start the recovery.
   await run(0, 'deploy --cluster prod --data data -c - other', undefined, {}, () => delay(2000, true))
   expect(database.prepare('SELECT recovery FROM unfinished_operations').all()).toEqual([{ recovery: move }])
   expect(findRequests('/update')).toHaveLength(0)

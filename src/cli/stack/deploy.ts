@@ -21,7 +21,7 @@ export async function deploy(session: Session, plan: StackPlan, report: Report):
   if (!(await confirmPlan(session, plan)) || terminal.interrupt.aborted)
     throw new AppError('cancelled', 'The deploy was canceled.', { hint: 'Nothing was changed.' })
   const deadline = session.startDeadline()
-  // This call has no signal, because a canceled call would leave it unknown whether the deploy started.
+  // Do not pass an abort signal. After an aborted call, there is no way to know whether the deploy started.
   const started = await client.actions.run({
     connectionId,
     action: { kind: 'stack.deploy', stack, plan: plan.id, acceptDataLoss: options.yes },
@@ -40,7 +40,9 @@ export async function deploy(session: Session, plan: StackPlan, report: Report):
     result.state === 'timedOut' ? 'timed out' : result.state === 'stopped' ? 'was interrupted' : 'failed'
   terminal.err({ text: `Error: The deploy of ${stack} ${outcome}. ${result.detail}`, color: 'red' })
   if (outcome !== 'failed')
-    terminal.err('The applied changes continue on the cluster. Check them with swarmdeck status.')
+    terminal.err(
+      'Docker continues to roll out the changes that were already applied. Check them with swarmdeck status.',
+    )
   if (result.state === 'rolledBack')
     terminal.err('The failed services were rolled back. Other changes remain applied.')
   if (terminal.interrupt.aborted) return 1
@@ -69,7 +71,7 @@ async function follow(
   const printed = new Map<string, string>()
   const printStep = ({ title, state, detail }: OperationStep): void => {
     const text = state === 'done' ? detail || 'Done' : detail
-    // A countdown would otherwise print a line per second for every service.
+    // Ignore the seconds when looking for repeated lines. Otherwise a countdown would print a line per second.
     const key = text.replaceAll(/\d+ s\b/g, '')
     if (options.quiet || text === '' || printed.get(title) === key) return
     printed.set(title, key)
@@ -93,7 +95,8 @@ async function follow(
   const wasAccepted = canDetach()
   const lastProgress = operation.detail
   if (operation.state === 'running') {
-    // Requests that are in progress finish first, within their own timeout, so that the result lists every applied change.
+    // Wait for the Docker requests that were already sent, so that the result lists every applied change.
+    // Each request has a timeout, so this cannot hang.
     await client.actions.detach({ operationId: started.id })
     await watchUntil(() => false, {})
   }
@@ -107,7 +110,10 @@ async function follow(
   return { state, steps, detail }
 }
 
-/** A deploy skips unchanged services whose tasks are running, which includes a crash loop between two crashes. */
+/**
+ * A deploy does not monitor an unchanged service whose tasks are running. A crash-looping service also has
+ * running tasks between crashes, so the health of unchanged services is checked separately.
+ */
 async function checkUnchangedServices(
   { client, connectionId, options }: Session,
   plan: StackPlan,
@@ -127,6 +133,6 @@ async function checkUnchangedServices(
   }
 }
 
-/** Includes a service that only receives registry credentials. */
+/** A service also counts as unchanged if the deploy only sends it new registry credentials. */
 const isUnchangedService = ({ kind, verb, fieldCount, restarts }: PlanItem): boolean =>
   kind === 'service' && (verb === 'leave' || (verb === 'update' && fieldCount === 0 && !restarts))

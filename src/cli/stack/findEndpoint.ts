@@ -1,4 +1,5 @@
-// Selects the engine in the order of the Docker CLI: flags, DOCKER_HOST, DOCKER_CONTEXT, then the current context.
+// Selects the Docker host with the same precedence as the Docker CLI: flags, DOCKER_HOST, DOCKER_CONTEXT,
+// then the current context.
 import { join } from 'node:path'
 import { readDockerContexts, readDockerHost } from '../../main/core/docker/dockerContexts.ts'
 import { readTextFile } from '../../main/core/platform/textFiles.ts'

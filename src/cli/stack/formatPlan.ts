@@ -11,7 +11,7 @@ const marks = {
 } as const
 const severityColors = { error: 'red', warning: 'yellow', note: undefined } as const
 
-/** A node creates a volume when a task first mounts it, so a deploy has nothing to do for a volume alone. */
+/** Volumes do not count as changes. A node creates a volume when a task first mounts it, not during a deploy. */
 export const hasChanges = ({ items }: StackPlan): boolean =>
   items.some(({ kind, verb }) => kind !== 'volume' && verb !== 'leave')
 

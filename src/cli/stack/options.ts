@@ -10,7 +10,7 @@ import { describeUnknown, type StackVerb } from '../arguments.ts'
 interface Flag {
   readonly name: string
   readonly short?: string
-  /** The placeholder for the value. A flag without a placeholder is a switch. */
+  /** The value's placeholder in the help text, such as `FILE`. Omitted for boolean flags. */
   readonly value?: string
   readonly help: string
 }
@@ -67,7 +67,7 @@ export const wantsJson = (args: readonly string[]): boolean =>
 
 export type Options = NonNullable<ReturnType<typeof parseOptions>>
 
-/** Returns null if the user asked for help. Errors: `input.invalid`. */
+/** Returns null if the user asked for help. Throws `input.invalid` if the arguments are invalid. */
 export function parseOptions(verb: StackVerb, args: readonly string[]) {
   const invalid = (message: string) =>
     new AppError('input.invalid', message, { hint: `See swarmdeck ${verb} --help.` })
@@ -102,7 +102,8 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
           flags.map(({ name }) => `--${name}`),
         ),
       )
-    // An empty value usually comes from an unset shell variable, and must not select another cluster.
+    // Reject empty values, which usually come from an unset shell variable. Falling back to the default could
+    // select the wrong cluster.
     if (flag.value && (!token.value || /^-./.test(token.value)))
       throw invalid(`${token.rawName} needs a value.`)
     const value = token.value ?? 'true'
@@ -132,7 +133,7 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
   if (timeoutMs <= 0 || timeoutMs > MAX_TIMEOUT_MS)
     throw invalid('--timeout must be a duration of up to 24h, such as 90s or 5m.')
   return {
-    /** Empty for the status of the whole swarm. */
+    /** Empty if `status` was run without a stack name, to report on the whole swarm. */
     stack: parse('STACK', stackName.optional(), positionals[0]) ?? '',
     files,
     envFiles: all('env-file'),
@@ -146,7 +147,10 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
     timeoutMs,
     prune: isOn('prune'),
     withRegistryAuth: isOn('with-registry-auth'),
-    /** Docker does not return stored credentials, so `plan` would report a change on every run. */
+    /**
+     * Docker does not return stored credentials, so resending them always counts as a change. This is off for
+     * `plan`, which would otherwise report changes on every run.
+     */
     renewCredentials: verb === 'deploy' && isOn('with-registry-auth'),
     exitCode: isOn('exit-code'),
     yes: isOn('yes'),

@@ -1,4 +1,5 @@
-// Reads a stack as `docker stack deploy` does. Paths in the files are relative to the folder of the first file.
+// Reads a stack's Compose files as `docker stack deploy` does. Relative paths in any of the files are
+// resolved from the folder of the first file.
 import { readFile } from 'node:fs/promises'
 import { dirname, isAbsolute, resolve } from 'node:path'
 import { decodeText } from '../../main/core/compose/load/decodeText.ts'
@@ -22,7 +23,7 @@ export const readInputFile = (path: string): Promise<Buffer> =>
     })
   })
 
-/** Errors: `input.invalid`, `compose.invalid`. */
+/** Throws `input.invalid` if a file cannot be read, and `compose.invalid` if a file has errors. */
 export async function readSource(options: Options, terminal: Terminal): Promise<StackSource> {
   const { cwd, homeDir } = terminal
   const folder = dirname(resolve(cwd, options.files[0] ?? '-'))
@@ -45,7 +46,8 @@ export async function readSource(options: Options, terminal: Terminal): Promise<
     origin: { folder, home: homeDir },
   }
 
-  // The loader reports the referenced files, because their paths can contain variables.
+  // Load the stack once to find out which other files it references. Their paths can contain variables, so
+  // they are only known after interpolation.
   let loaded = loadStack(source)
   for (const { path } of loaded.check.missingFiles) {
     const clean = cleanPath(path)
@@ -55,12 +57,12 @@ export async function readSource(options: Options, terminal: Terminal): Promise<
   }
   if (loaded.check.missingFiles.length > 0) loaded = loadStack(source)
   assertValid(loaded.problems, terminal)
-  // A revision stores its variables, so the rest of the environment is left out.
+  // The variables are saved in the stack's revision history, so pass on only the variables that the stack uses.
   const used = Object.entries(env).filter(([name]) => loaded.file?.read.variables.has(name))
   return { ...source, env: Object.fromEntries(used) }
 }
 
-/** As in Compose, the environment overrides the files, and a later file overrides an earlier file. */
+/** As in Compose, the shell environment overrides all env files, and later env files override earlier ones. */
 async function readVariables({ envFiles }: Options, terminal: Terminal): Promise<Record<string, string>> {
   const shell = Object.fromEntries(
     Object.entries(terminal.env).flatMap(([name, value]) =>

@@ -12,7 +12,7 @@ export interface FailedTask {
   readonly log: readonly string[]
 }
 
-/** The output of `--json`. A command fills it in step by step, so that an error keeps the earlier results. */
+/** The output of `--json`. It is filled in as the command runs, so results from before an error are included. */
 export interface Report {
   changes?: boolean
   plan?: Pick<StackPlan, 'items' | 'findings' | 'dataRisks'>

@@ -87,7 +87,7 @@ test.each([
   })
 })
 
-test('merges files, and prefers the environment to later and earlier env files', async () => {
+test('merges files, and takes a variable from the environment first, then from the last env file', async () => {
   write('more/extra.yml', 'services: { web: { image: "nginx:${A}.${B}.${C}" } }')
   write('a.env', '\uFEFFA=1\r\nB=1\r\nC=1\r\n')
   write('b.env', 'B=2\nC=2')

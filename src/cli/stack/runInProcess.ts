@@ -25,7 +25,8 @@ export async function runInProcess(verb: StackVerb, args: readonly string[]): Pr
   stdout.on('error', (error: NodeJS.ErrnoException) => {
     if (error.code !== 'EPIPE') outputErrors.push(error)
   })
-  // Timers for retries and timeouts do not keep a process alive.
+  // Keep the process alive while the command waits. The timers for retries and timeouts are unref'd, so Node
+  // would otherwise exit early.
   setInterval(() => {}, 60_000)
 
   const confirm = async (question: string): Promise<boolean> => {

@@ -1,4 +1,4 @@
-// The surroundings of a command. Tests replace them to run commands without a process.
+// The input, output and environment of a CLI command. Tests pass a fake to run commands in-process.
 export interface Line {
   readonly text: string
   readonly color?: 'red' | 'green' | 'yellow' | undefined
@@ -12,7 +12,7 @@ export interface Terminal {
   readonly out: Print
   readonly err: Print
   readonly readStdin: () => Promise<Uint8Array>
-  /** Null if nobody is there to respond. */
+  /** Asks a yes-or-no question. Null if the terminal is not interactive. */
   readonly confirm: ((question: string) => Promise<boolean>) | null
   /** Aborts on Ctrl+C or a termination signal. */
   readonly interrupt: AbortSignal
@@ -28,7 +28,7 @@ export function createPrinter(
   return (...lines) => {
     for (const line of lines) {
       const { text, color }: Line = typeof line === 'string' ? { text: line } : line
-      // Labels and logs come from the cluster, and must not control the user's terminal.
+      // Strip control characters, so that labels and logs from the cluster cannot inject terminal escape codes.
       const safe = text.replaceAll(/\p{Cc}\[[\d;]*m|[^\P{Cc}\n\t]/gu, '')
       stream.write(hasColor && color ? `\u001B[${COLOR_CODES[color]}m${safe}\u001B[0m\n` : `${safe}\n`)
     }

@@ -153,7 +153,7 @@ function end(call: RouteContext, code: number): RouteResponse {
   return { status: 204 }
 }
 
-/** Ignores `ps_args` and returns the fixed set of columns that Swarmdeck uses. */
+/** Implements `docker top`. Ignores `ps_args` and always returns the columns that Swarmdeck requests. */
 function top(call: RouteContext): RouteResponse {
   const { cluster } = call.simulation
   const task = runningTask(call)

@@ -24,7 +24,7 @@ interface Exec {
   readonly user: string
   readonly tty: boolean
   readonly workdir: string
-  /** The marker that identifies a command started by `service.exec`. */
+  /** The value of `SWARMDECK_COMMAND`, which `service.exec` sets so that it can find and stop the command later. */
   readonly mark: string | undefined
   shell: DemoShell | null
   running: boolean
@@ -124,7 +124,7 @@ export const execRoutes: readonly Route[] = [
   },
 ]
 
-/** Simulates `cat` on a mounted secret. The demo stores no values, so the value is derived from the name. */
+/** Simulates `cat` on a mounted secret. The output is a placeholder that is derived from the secret's name. */
 function readSecret({ task, command: [program, path] }: Exec): Buffer | null {
   if (program !== 'cat' || task === null || !hasShell(task)) return null
   const secret = listOf(task.spec.ContainerSpec?.Secrets).find(

@@ -5,11 +5,11 @@ import { DockerApiError } from '../dockerApiError.ts'
 const filtersSchema = z.record(z.string(), z.union([z.array(z.string()), z.record(z.string(), z.boolean())]))
 
 export interface Filters {
-  /** Null if the filter is absent. */
+  /** Returns null if the request does not use this filter. */
   values(key: string): readonly string[] | null
-  /** True if any value matches or the filter is absent. */
+  /** True if any of the filter's values matches, or if the request does not use this filter. */
   some(key: string, matches: (value: string) => boolean): boolean
-  /** Label filters require every value to match. */
+  /** True if `labels` matches all of the filter's values, each of which is `name` or `name=value`. */
   labels(key: string, labels: Readonly<Record<string, string>>): boolean
 }
 

@@ -1,4 +1,4 @@
-// Simulates the script that restricts a node's swarm ports. This route exists only in the demo.
+// Simulates the firewall script that restricts access to a node's swarm ports. Real Docker has no such route.
 import type { Route } from './router.ts'
 
 export const firewallRoutes: readonly Route[] = [

@@ -81,7 +81,7 @@ function find(cluster: Cluster, localNode: DemoNode | undefined, id: string) {
   throw new DockerApiError(404, `No such container: ${id}`)
 }
 
-/** Task containers, plus stopped containers left over from earlier versions. */
+/** Lists the node's task containers. `all` includes stopped containers, even from old versions of a service. */
 export function listContainers(
   cluster: Cluster,
   localNode: DemoNode | undefined,

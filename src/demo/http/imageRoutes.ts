@@ -18,7 +18,7 @@ interface DemoImageRecord {
 }
 
 interface Disk {
-  /** Pulled images by ID. They remain after their tasks are gone. */
+  /** Pulled images by ID. An image stays on disk after the tasks that used it are removed. */
   readonly pulled: Map<string, DemoImage>
   /** The IDs of manually removed images. */
   readonly removed: Set<string>
@@ -135,7 +135,7 @@ const DAY_MS = 24 * 3_600_000
 const isIdle = ({ LastUsedAt, InUse }: { readonly LastUsedAt: string; readonly InUse: boolean }): boolean =>
   !InUse && Date.now() - Date.parse(LastUsedAt) > DAY_MS
 
-/** Only the build node has a build cache. */
+/** Returns an empty list for every node except the node on which the demo builds images. */
 function buildCache(cluster: Cluster, localNode: DemoNode | undefined) {
   if (localNode === undefined || !isBuildNode(cluster, localNode)) return []
   const isCleaned = diskOf(cluster, localNode).isCachePruned

@@ -97,7 +97,7 @@ function logs(
     return 'streamed'
   }
   const timer = setInterval(() => {
-    // Skip this poll if the client is slow. No lines are lost, because the next poll generates them.
+    // Skip this tick if the client has not read the earlier output yet. The next tick sends the skipped lines.
     if (response.writableNeedDrain) return
     const now = cluster.clock.now()
     send(read(Math.max(upTo, since), now, Infinity))

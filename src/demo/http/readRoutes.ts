@@ -89,7 +89,7 @@ function service({ simulation, params, query }: RouteContext): { json: unknown }
   return { json: isTrue(query.get('insertDefaults')) ? withDefaults(found) : found }
 }
 
-/** Starts from the narrowest index, so that filtering by service does not scan all tasks. */
+/** Uses the per-service or per-node index if the filters allow it, to avoid scanning all tasks. */
 function tasks({ simulation, query }: RouteContext): { raw: Iterable<string> } {
   const { cluster } = simulation
   const filters = readFilters(query.get('filters'), [

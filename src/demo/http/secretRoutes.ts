@@ -86,7 +86,7 @@ async function update(
   const { Name, Labels, Data } = await body(bodySchema)
   const found = find(cluster, kind, params[0] ?? '')
   const value = found.Spec.Data ?? cluster.secretValues.get(found.ID)
-  // As in Docker, the value is checked before the version.
+  // As in Docker, an attempt to change the name or data is rejected before the object version is checked.
   if (Name !== found.Spec.Name || (Data !== undefined && Data !== value))
     throw rpcError(400, 'InvalidArgument', 'only updates to Labels are allowed')
   if (found.Version.Index !== version)

@@ -60,7 +60,7 @@ const registryRoutes: readonly Route[] = [
   },
 ]
 
-/** The caller must call `listen`. The simulation advances to `now()` before each request. */
+/** Returns a server that is not listening yet. It advances the simulation to `now()` before each request. */
 export function createEngineServer(simulation: Simulation, now: () => number): Server {
   const ping: Route = {
     method: 'GET',

@@ -13,7 +13,7 @@ import { listLocalTasks } from './volumeRoutes.ts'
 
 export const statsRoutes: readonly Route[] = [
   { method: 'GET', path: '/containers/*/stats', handle: stats },
-  // The remaining routes exist only in the demo.
+  // The routes below are not part of the Docker API. They exist only in the demo.
   {
     // Simulates a firewall problem: node 3 drops packets from node 5 until the blocked port is opened.
     method: 'GET',

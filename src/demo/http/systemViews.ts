@@ -118,7 +118,7 @@ export function infoView(cluster: Cluster, localNode: DemoNode | undefined): obj
 }
 
 function swarmInfoView(cluster: Cluster, localNode: DemoNode | undefined): object {
-  // A simulated node is only down after it has left the swarm.
+  // Simulated nodes never fail. A node that is not ready must have left the swarm, so report it as inactive.
   if (cluster.swarm.left || localNode?.Status.State !== 'ready')
     return {
       NodeID: '',

@@ -5,7 +5,7 @@ import type { Cluster } from '../swarm/cluster.ts'
 
 const jsonCache = new WeakMap<DemoTask, { version: number; json: string }>()
 
-/** Cached per task version, because a list can contain tens of thousands of tasks. */
+/** Serializes a task. The JSON is cached until the task changes, because a list can have over 10,000 tasks. */
 export function taskJson(cluster: Cluster, task: DemoTask): string {
   const known = jsonCache.get(task)
   if (known?.version === task.version) return known.json
@@ -174,7 +174,7 @@ function gatewayOf(subnet: string): string {
   return subnet.replace(/\.\d+\/\d+$/, '.1')
 }
 
-/** By default, the engine acts as the first node. */
+/** Returns the first node, which handles every request that does not name a node in its headers. */
 export function getDefaultNode(cluster: Cluster): DemoNode | undefined {
   for (const node of cluster.nodes.values()) return node
   return undefined

@@ -114,7 +114,7 @@ export function volumesOf(cluster: Cluster, localNode: DemoNode | undefined): De
       const labels = stack === undefined ? null : { 'com.docker.stack.namespace': stack }
       const volume = volumeOf(Source, options, labels, cluster.swarm.createdAt)
       found.set(Source, volume)
-      // The volume outlives its task.
+      // Store the volume, so that it is still listed after its task is removed.
       if (!stored.has(Source)) stored.set(Source, volume)
     }
   }

@@ -1,5 +1,5 @@
-// Defines the demo's apps. Each is a shop service with a source repository and earlier versions for
-// rollbacks.
+// Marks two services of the `shop` stack as apps that were deployed from Git. Each app gets earlier versions,
+// so that users can try a rollback.
 import { toAppRecordLabel } from '../../shared/apps/appRecord.ts'
 import { digestOf } from '../random.ts'
 import type { Cluster } from '../swarm/cluster.ts'

@@ -48,7 +48,7 @@ const authorities: readonly TlsInfo[] = certificates.map(([certificate, publicKe
   CertIssuerPublicKey: publicKey,
 }))
 
-/** The CA after `round` rotations. The list wraps around. */
+/** Returns the CA that is active after `round` rotations. After the last CA, the first CA is used again. */
 export function authority(round: number): TlsInfo {
   const chosen = authorities[round % authorities.length]
   if (chosen === undefined) throw new RangeError('round must be a non-negative integer')

@@ -6,7 +6,7 @@ import type { Cluster } from '../swarm/cluster.ts'
 
 const MINUTE_MS = 60_000
 
-/** `ago` is the number of minutes before the warm-up starts, and `took` is the duration in minutes. */
+/** Past updates. Each began `ago` minutes before the simulation starts, and lasted `took` minutes. */
 const rollouts = [
   { service: 'shop_web', ago: 15, took: 1, from: 'registry.example.com/shop/web:4.11.3' },
   { service: 'monitoring_grafana', ago: 290, took: 0.3, from: 'grafana/grafana:11.2.2' },
@@ -96,7 +96,8 @@ function seedNodeEvents(cluster: Cluster, addEvent: AddEvent): void {
   }
   const from = minutesAgo(cluster, paused.ago)
   const until = minutesAgo(cluster, paused.ago - paused.took)
-  // The seeded history pauses one node. Pick a node that was assigned no task during the pause.
+  // The seeded history pauses one node. A paused node cannot receive tasks, so pick a node that has no task
+  // from that period.
   const pausedNode = cluster.nodeList.find(
     (node) =>
       node !== last &&

@@ -19,8 +19,8 @@ export interface LeftoverContainer {
 }
 
 /**
- * The earlier image tags of each service. `days` is the number of days since the last task with that tag
- * stopped. It is null if the task is no longer in Swarm's task history.
+ * The image tags that each service used in the past. `days` is how long ago the last task with that tag
+ * stopped, or null if that task is no longer in Swarm's task history.
  */
 const EARLIER_TAGS: Readonly<Record<string, ReadonlyArray<readonly [tag: string, days: number | null]>>> = {
   shop_web: [
@@ -88,6 +88,6 @@ export function getLeftovers(
   return { images, containers }
 }
 
-/** The last node is the demo's build node. */
+/** The demo pretends that images are built on the last node. */
 export const isBuildNode = (cluster: Cluster, node: DemoNode): boolean =>
   cluster.serviceIdByName.has('shop_web') && cluster.nodeList.at(-1)?.ID === node.ID

@@ -14,7 +14,7 @@ export function addEngineNetworks(cluster: Cluster): void {
   add({ Name: 'none', Scope: 'local', Driver: 'null' })
 }
 
-/** Names the network as `docker stack deploy` does. `edge_public` is attachable. */
+/** Prefixes the network's name with the stack's name, as `docker stack deploy` does. */
 export function addStackNetwork(cluster: Cluster, stack: string, name: string, at: number): DemoNetwork {
   return addNetwork(cluster, {
     Created: cluster.clock.stamp(cluster.clock.now() - 30 * DAY_MS),

@@ -40,7 +40,7 @@ const components = [
 
 /**
  * Generates additional services for performance tests with a large swarm.
- * Eight services per stack, averaging just over ten replicas per service.
+ * Each stack has eight services, with an average of just over ten replicas per service.
  */
 function scalePlans(count: number): ServicePlan[] {
   return Array.from({ length: count }, (_, at): ServicePlan => {
@@ -111,7 +111,8 @@ function seedTasks(cluster: Cluster, service: DemoService): void {
     const placement = placeTask(cluster, service, task)
     if ('node' in placement) seedRunningTask(cluster, task, placement.node.ID, createdMs + 4000)
     else {
-      // Remove the task. The orchestrator creates a replacement, which stays pending with a scheduling error.
+      // No node can run this task, so remove it. The orchestrator then creates a replacement, which stays
+      // pending with a scheduling error.
       cluster.removeTask(task)
       return
     }

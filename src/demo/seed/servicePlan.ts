@@ -9,7 +9,7 @@ export interface ServicePlan {
   readonly image: string
   readonly replicas: number | 'global' | { readonly total: number; readonly concurrent: number }
   readonly networks?: readonly string[]
-  /** The full names of other stacks' networks. Networks that do not exist are skipped. */
+  /** Networks of other stacks to attach to, by full name. Networks that do not exist are skipped. */
   readonly joins?: readonly string[]
   readonly ports?: readonly PortConfig[]
   readonly constraints?: readonly string[]

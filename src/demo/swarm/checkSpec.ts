@@ -36,8 +36,8 @@ export function checkSpec(cluster: Cluster, spec: ServiceSpec, self: DemoService
 }
 
 /**
- * Resolves network names to IDs and applies defaults. Reuses the previous task template object if it is
- * unchanged.
+ * Resolves network names to IDs and applies defaults. If the task template is unchanged, the previous object
+ * is reused, so that `isDirty` can compare templates by identity.
  */
 export function completeSpec(cluster: Cluster, spec: ServiceSpec, before: ServiceSpec | null): ServiceSpec {
   const withIds = (networks: ServiceSpec['Networks']): ServiceSpec['Networks'] =>
@@ -57,7 +57,7 @@ export function completeSpec(cluster: Cluster, spec: ServiceSpec, before: Servic
   }
 }
 
-/** Like Docker's allocator, assigns free published ports from 30000 and one virtual IP per network. */
+/** Like Docker, assigns one virtual IP per network, and a free port from 30000 up if no port is specified. */
 export function allocateEndpoint(
   cluster: Cluster,
   spec: ServiceSpec,

@@ -21,7 +21,7 @@ export interface NodeLoad {
   readonly tasks: number
 }
 
-/** Docker's limit for replayed events. */
+/** Docker also keeps only this many past events for `docker events --since`. */
 const MAX_EVENTS = 256
 
 export class Cluster {
@@ -35,15 +35,15 @@ export class Cluster {
   readonly tasks = new Map<string, DemoTask>()
   readonly networks = new Map<string, DemoNetwork>()
   readonly secrets = new Map<string, DemoSecret>()
-  /** Values by secret ID. They are stored separately, so that no response includes them. */
+  /** Secret values by secret ID. They are stored apart from `secrets`, so that no API response includes them. */
   readonly secretValues = new Map<string, string>()
   readonly configs = new Map<string, DemoSecret>()
   readonly events: SwarmEvent[] = []
-  /** The IDs of nodes whose firewall port the user has opened. */
+  /** The demo simulates a port that a firewall blocks. These are the IDs of the nodes where the user opened it. */
   readonly openPorts = new Set<string>()
   /** The addresses that may reach the swarm ports, by node ID. Null allows every address. */
   readonly allowLists = new Map<string, Record<'saved' | 'active', string[] | null>>()
-  /** Tasks that wait for a node. */
+  /** Tasks that are waiting to be assigned to a node. */
   readonly pending = new Set<DemoTask>()
   /** Called after each task state change. The orchestrator sets this. */
   onTaskChange: (task: DemoTask) => void = () => {}
@@ -103,7 +103,7 @@ export class Cluster {
     return this.#byNode.get(nodeId) ?? NO_TASKS
   }
 
-  /** Maintained incrementally, because the scheduler reads it for every placement. */
+  /** Returns a running total. Summing the node's tasks for every scheduling decision would be too slow. */
   loadOf(nodeId: string): NodeLoad {
     return this.#loads.get(nodeId) ?? idle
   }
@@ -124,7 +124,7 @@ export class Cluster {
     return this.#bySlot.get(`${serviceId}/${slotKey}`) ?? []
   }
 
-  /** The tasks of one slot that should be running. */
+  /** Returns the slot's tasks that should be running, according to their desired state. */
   wanted(serviceId: string, slotKey: string): readonly DemoTask[] {
     return this.attempts(serviceId, slotKey).filter(isWanted)
   }
@@ -192,7 +192,7 @@ export class Cluster {
 const NO_TASKS: ReadonlySet<DemoTask> = new Set()
 const idle: NodeLoad = { nanoCpus: 0, memoryBytes: 0, tasks: 0 }
 
-/** Whether the task should run or complete, regardless of its current state. */
+/** True if the task should be running according to its desired state. Includes unfinished tasks of a job. */
 export function isWanted(task: DemoTask): boolean {
   return !isPastRunning(task.desired) || (task.desired === 'complete' && !isPastRunning(task.state))
 }

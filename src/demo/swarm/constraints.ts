@@ -1,4 +1,4 @@
-// Placement constraints as swarmkit reads them (constraint.Parse and NodeMatches).
+// Parses and evaluates placement constraints. Mirrors constraint.Parse and NodeMatches in swarmkit.
 import { rpcError } from '../dockerApiError.ts'
 import type { DemoNode } from '../objects.ts'
 

@@ -8,7 +8,7 @@ export interface ServiceEventFields {
   readonly update: string | null
 }
 
-/** The fields that service events report. Capture them before a change and compare afterward. */
+/** Returns the fields that service events report. Call this before a change, to get `before` for the event. */
 export function getEventFields(service: DemoService): ServiceEventFields {
   const { Mode, TaskTemplate } = service.Spec
   return {

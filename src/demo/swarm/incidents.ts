@@ -5,7 +5,7 @@ import type { Cluster } from './cluster.ts'
 import { failTask } from './lifecycle.ts'
 import type { Orchestrator } from './orchestrator.ts'
 
-/** The names of the affected services. `crashes` maps each name to its exit code. */
+/** The services that crash (with their exit codes), fail health checks, or rerun as jobs, by name. */
 export interface IncidentConfig {
   readonly crashes: ReadonlyMap<string, number>
   readonly unhealthy: readonly string[]

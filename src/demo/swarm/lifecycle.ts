@@ -14,7 +14,7 @@ export interface TaskOptions {
   readonly nodeId: string | null
   readonly desired: TaskState
   readonly jobIteration?: number
-  /** Backdates the task, in epoch milliseconds. */
+  /** The creation time in epoch milliseconds. Defaults to now. */
   readonly createdMs?: number
 }
 
@@ -60,7 +60,7 @@ export function startTask(cluster: Cluster, task: DemoTask): void {
   })
 }
 
-/** Skips the lifecycle and marks the task as running since `startedMs`. Used for seeding. */
+/** Marks the task as running since `startedMs`, skipping the earlier states. Used for the demo's initial tasks. */
 export function seedRunningTask(cluster: Cluster, task: DemoTask, nodeId: string, startedMs: number): void {
   if (task.nodeId === null) cluster.assignTask(task, nodeId)
   cluster.setState(task, 'running')
@@ -72,7 +72,7 @@ export function seedRunningTask(cluster: Cluster, task: DemoTask, nodeId: string
   task.pid = cluster.random.between(1000, 400_000)
 }
 
-/** With `remove`, the task is also deleted, as after scaling down or removing its service. */
+/** Stops the task. `remove` also deletes it, as Docker does when a service is scaled down or removed. */
 export function stopTask(cluster: Cluster, task: DemoTask, desired: 'shutdown' | 'remove'): void {
   if (task.desired === 'remove') return
   task.desired = desired
@@ -110,7 +110,7 @@ export function rejectTask(cluster: Cluster, task: DemoTask, message: string, er
   set(cluster, task, 'rejected', message, err)
 }
 
-/** Reschedules pending tasks. Call this when a node may have become eligible. */
+/** Tries again to schedule all pending tasks. Call this after a change that may let a node accept them. */
 export function retryPending(cluster: Cluster): void {
   for (const task of cluster.pending) {
     if (!task.alarm?.run) after(cluster, task, 50, 150, () => scheduleTask(cluster, task))

@@ -3,9 +3,9 @@
 export type LogFormat = 'web' | 'api' | 'database' | 'proxy' | 'job' | 'plain'
 
 export interface LineContext {
-  /** 0 is the first line of the process. */
+  /** The line's position in the task's log, starting at 0. */
   readonly number: number
-  /** A pseudorandom number that is stable for this line. */
+  /** A pseudorandom number that is the same each time this line is generated. */
   readonly chance: number
   readonly time: string
   readonly client: string

@@ -5,7 +5,7 @@ import { emitNodeEvent } from './emitEvents.ts'
 import type { Cluster } from './cluster.ts'
 import type { Orchestrator } from './orchestrator.ts'
 
-/** POST /nodes/{id}/update: availability, role, labels. */
+/** Handles POST /nodes/{id}/update, which changes a node's availability, role or labels. */
 export function updateNode(
   cluster: Cluster,
   orchestrator: Orchestrator,

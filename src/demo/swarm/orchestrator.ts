@@ -52,7 +52,7 @@ export class Orchestrator {
   }
 
   nodeChanged(node: DemoNode): void {
-    // Iterate over a copy, because a rejected task may be replaced on the same node.
+    // Iterate over a copy. Rejecting a task can add its replacement to this node's task set during the loop.
     const tasks = Array.from(this.#cluster.tasksOn(node.ID))
     for (const task of tasks) {
       const service = this.#cluster.services.get(task.serviceId)
@@ -146,7 +146,8 @@ export class Orchestrator {
         this.#cluster.clock.after(delayMs, again)
       return
     }
-    // If the task failed while waiting to start, its replacement is prepared only after the restart delay.
+    // A replacement task is normally scheduled at once and then waits in `ready` for the restart delay. If the
+    // old task failed before it could start, delay the scheduling too, to avoid a tight failure loop.
     const wasWaiting = task.desired === 'ready'
     stopTask(this.#cluster, task, 'shutdown')
     const condition = policy?.Condition ?? 'any'

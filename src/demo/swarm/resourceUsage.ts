@@ -1,5 +1,5 @@
-// Simulated resource usage of containers and nodes, as kernel-style counters and gauges. Container usage is a function of
-// time, so all clients see the same values.
+// Simulates the resource usage of containers and nodes, as the counters and gauges that the kernel reports.
+// Container usage is computed from the current time, so all clients see the same values.
 import type { DemoNode, DemoTask } from '../objects.ts'
 import { hash32 } from '../random.ts'
 import type { Cluster } from './cluster.ts'
@@ -10,7 +10,7 @@ const GIB = 1024 ** 3
 export interface ContainerLoad {
   readonly taskId: string
   readonly cpuSeconds: number
-  /** The number of 100 ms CFS periods, in total and throttled by the CPU limit. */
+  /** The number of 100 ms CPU scheduler periods so far. `throttledPeriods` counts those that hit the CPU limit. */
   readonly periods: number
   readonly throttledPeriods: number
   readonly memoryUsed: number
@@ -33,12 +33,12 @@ export interface MachineLoad {
   readonly diskTotal: number
   readonly networkReceived: number
   readonly networkSent: number
-  /** Pressure stall percentages over the last 10 s. */
+  /** Linux pressure stall information: the percentage of the last 10 s spent waiting for each resource. */
   readonly pressure: { readonly cpu: number; readonly memory: number; readonly io: number }
   readonly uptimeSeconds: number
 }
 
-/** A non-negative function that oscillates around 1. `sum` is its integral. */
+/** A load multiplier that oscillates around 1 over time and is never negative. `sum` returns its integral. */
 interface Wave {
   at(seconds: number): number
   sum(from: number, to: number): number
@@ -53,7 +53,7 @@ const quick = [
   [53, 0.16],
   [17, 0.12],
 ] as const
-/** Peaks in the afternoon, UTC. */
+/** The daily traffic cycle, which peaks in the afternoon (UTC). */
 const dailyWave = { turn: 86_400, share: 0.28, shift: 3.6 }
 
 /**
@@ -138,7 +138,10 @@ function demandOf(name: string, task: DemoTask): Demand {
 const nameOf = (cluster: Cluster, { serviceId }: DemoTask): string =>
   cluster.services.get(serviceId)?.Spec.Name ?? serviceId
 
-/** @param at Unix seconds. For times before the task started, simulates the previous task in its slot. */
+/**
+ * Returns the task's memory usage in bytes at `at`, in Unix seconds. For a time before the task started,
+ * the value stands for an earlier task in the same slot.
+ */
 function memoryAt(name: string, task: DemoTask, at: number): number {
   const { wave, mib: usual } = demandOf(name, task)
   const limit = task.spec.Resources?.Limits?.MemoryBytes ?? 0
@@ -173,7 +176,7 @@ export function containerLoad(cluster: Cluster, task: DemoTask): ContainerLoad {
   }
 }
 
-/** Node counters outlive containers, so they are accumulated between samples. */
+/** A node's counters must not drop when a container exits, so each sample adds to these running totals. */
 interface NodeCounters {
   at: number
   readonly coreSeconds: number[]
@@ -224,7 +227,7 @@ function nodeUsageAt(node: DemoNode, uses: readonly TaskUsage[], at: number): No
     overhead,
     bytes: sum(uses.map((use) => use.bytes)),
     memoryUsed: Math.round(Math.min(inUse + 0.06 * MemoryBytes, 0.97 * MemoryBytes)),
-    // Logs grow all week and are cleared on Thursdays.
+    // Simulates log files that grow steadily and are deleted once a week.
     diskUsed: Math.round(diskTotal * filled + (at % 604_800) * 9000),
     diskTotal,
   }
@@ -270,7 +273,7 @@ export interface MetricsHistory {
   readonly lines: ReadonlyArray<{
     readonly kind: 'node' | 'service' | 'task'
     readonly name: string
-    /** A service's stack, or a task's service. */
+    /** For a service, the name of its stack. For a task, the name of its service. Empty for a node. */
     readonly owner: string
     readonly nodeId: string
     /**
@@ -281,7 +284,7 @@ export interface MetricsHistory {
   }>
 }
 
-/** Larger swarms are only used for benchmarks and get no history. */
+/** Swarms with more running tasks than this get no metrics history. They are used only for benchmarks. */
 const MAX_HISTORY_TASKS = 300
 
 export function generateMetricsHistory(cluster: Cluster): MetricsHistory {
@@ -302,22 +305,22 @@ export function generateMetricsHistory(cluster: Cluster): MetricsHistory {
     }),
   )
   const usesOf = (owns: (task: DemoTask) => boolean): ReadonlyArray<readonly TaskUsage[]> => {
-    const taskSeed = [...uses].flatMap(([task, all]) => (owns(task) ? [all] : []))
-    return middles.map((_, at) => taskSeed.flatMap((all) => all[at] ?? []))
+    const taskUsages = [...uses].flatMap(([task, all]) => (owns(task) ? [all] : []))
+    return middles.map((_, at) => taskUsages.flatMap((all) => all[at] ?? []))
   }
   const nodes = [...cluster.nodes.values()].map((node): MetricsHistory['lines'][number] => {
-    const values = usesOf(({ nodeId }) => nodeId === node.ID).map((taskSeed, at) => {
-      const { busy, memoryUsed, bytes, diskUsed } = nodeUsageAt(node, taskSeed, middles[at] ?? 0)
+    const values = usesOf(({ nodeId }) => nodeId === node.ID).map((taskUsages, at) => {
+      const { busy, memoryUsed, bytes, diskUsed } = nodeUsageAt(node, taskUsages, middles[at] ?? 0)
       return [busy * 100, memoryUsed, bytes, bytes * 1.6, diskUsed].map(Math.round)
     })
     return { kind: 'node', name: node.ID, owner: '', nodeId: '', values }
   })
   const services = [...cluster.services.values()].map(({ ID, Spec }): MetricsHistory['lines'][number] => {
-    const values = usesOf(({ serviceId }) => serviceId === ID).map((taskSeed) => {
-      const bytes = sum(taskSeed.map((use) => use.bytes))
+    const values = usesOf(({ serviceId }) => serviceId === ID).map((taskUsages) => {
+      const bytes = sum(taskUsages.map((use) => use.bytes))
       return [
-        sum(taskSeed.map((use) => use.cores)) * 100,
-        sum(taskSeed.map((use) => use.memory)),
+        sum(taskUsages.map((use) => use.cores)) * 100,
+        sum(taskUsages.map((use) => use.memory)),
         bytes,
         bytes * 1.6,
       ].map(Math.round)

@@ -1,4 +1,5 @@
-// Task placement with swarmkit's filters, in the same order and with the same error messages.
+// Assigns tasks to nodes. Applies the same filters as swarmkit's scheduler, in the same order and with the
+// same error messages.
 import type { DemoNode, DemoService, DemoTask, PortConfig } from '../objects.ts'
 import { isPastRunning } from '../objects.ts'
 import type { Cluster } from './cluster.ts'
@@ -43,7 +44,7 @@ export function placeTask(cluster: Cluster, service: DemoService, task: DemoTask
   return best ? { node: best.node } : { reason: explain(refused) }
 }
 
-/** Checks the preassigned node of a global task. Returns the scheduling error, or null if the task fits. */
+/** A global service's task is tied to one node. Returns why that node cannot run the task, or null if it can. */
 export function checkAssignedNode(
   cluster: Cluster,
   node: DemoNode,
@@ -62,7 +63,7 @@ interface Load {
   readonly hostPorts: ReadonlySet<string>
 }
 
-/** The node's load, excluding this task. */
+/** Returns the resources and host ports that are in use on the node, not counting `task` itself. */
 function loadOf(cluster: Cluster, node: DemoNode, service: DemoService, task: DemoTask): Load {
   const { nanoCpus, memoryBytes, tasks } = cluster.loadOf(node.ID)
   const isCounted = task.nodeId === node.ID && !isPastRunning(task.state)
@@ -114,7 +115,7 @@ function hostPorts(service: DemoService): string[] {
     .map((port) => `${port.PublishedPort}/${port.Protocol ?? 'tcp'}`)
 }
 
-/** Like swarmkit's Pipeline.Explain, lists the filter that rejected the most nodes first. */
+/** Builds the "no suitable node" error. As in swarmkit, the most common reason is listed first. */
 function explain(refused: ReadonlyMap<Filter, number>): string {
   const reasons = [...refused]
     .sort((left, right) => right[1] - left[1])

@@ -14,7 +14,7 @@ export function createService(cluster: Cluster, orchestrator: Orchestrator, inpu
   return service
 }
 
-/** Adds the service without starting tasks. `createdMs` backdates it. */
+/** Adds the service without starting tasks. Pass `createdMs` to give it a creation time in the past. */
 export function addService(
   cluster: Cluster,
   input: ServiceSpec,

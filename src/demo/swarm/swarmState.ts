@@ -30,7 +30,7 @@ export interface DemoSwarm {
   readonly createdAt: string
   updatedAt: string
   spec: SwarmSpec
-  /** The trust root and the issuer differ during a root rotation. */
+  /** During a CA rotation, the issuer is already the new CA while the trust root is still the old CA. */
   tls: TlsInfo
   rotating: boolean
   /** How many times each join token, the unlock key and the root CA have been rotated. */

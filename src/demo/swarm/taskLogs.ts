@@ -6,7 +6,7 @@ import { generateLine } from './logFormats.ts'
 
 export interface OutputLine {
   readonly atMs: number
-  /** The last six digits of the timestamp. */
+  /** Nanoseconds to add to `atMs`, because Docker's log timestamps have nanosecond precision. */
   readonly nanos: number
   readonly stream: 'stdout' | 'stderr'
   readonly text: string

@@ -10,8 +10,8 @@ export interface Rotations {
   readonly unlockKey: boolean
 }
 
-/** The timing, in milliseconds, of node-by-node certificate renewal. */
-const renewal = { first: 800, each: 400, most: 8000, settle: 900 }
+/** The delays that a CA rotation uses to renew the node certificates one at a time. */
+const renewal = { initialDelayMs: 800, perNodeMs: 400, maxTotalMs: 8000, finalDelayMs: 900 }
 const HOUR_NS = 3600e9
 
 /**
@@ -46,7 +46,7 @@ function check({ CAConfig }: SwarmSpec): void {
     if (!['cfssl', ''].includes(Protocol)) throw new DockerApiError(400, `invalid protocol: "${Protocol}"`)
 }
 
-/** If an external CA has no certificate, sets it to the swarm's root certificate, as Docker does. */
+/** As in Docker, an external CA without a certificate defaults to the swarm's root certificate. */
 function withRoots(spec: SwarmSpec, root: string): SwarmSpec {
   const externals = spec.CAConfig?.ExternalCAs
   if (!externals || externals.length === 0) return spec
@@ -63,8 +63,8 @@ function rotateRoot(cluster: Cluster): void {
   const next = authority(round)
   swarm.tls = { ...next, TrustRoot: swarm.tls.TrustRoot }
   const nodes = [...cluster.nodes.values()]
-  const gap = Math.min(renewal.each, renewal.most / Math.max(1, nodes.length))
-  const requestedSpec = (change: () => void) => (): void => {
+  const gap = Math.min(renewal.perNodeMs, renewal.maxTotalMs / Math.max(1, nodes.length))
+  const unlessSuperseded = (change: () => void) => (): void => {
     if (swarm.rounds.root === round) change()
   }
   for (const [at, node] of nodes.entries()) {
@@ -72,7 +72,7 @@ function rotateRoot(cluster: Cluster): void {
       node.Description.TLSInfo = { ...next, TrustRoot: swarm.tls.TrustRoot }
       cluster.touch(node)
     }
-    clock.after(renewal.first + at * gap, requestedSpec(renew))
+    clock.after(renewal.initialDelayMs + at * gap, unlessSuperseded(renew))
   }
   const end = (): void => {
     swarm.rotating = false
@@ -80,7 +80,7 @@ function rotateRoot(cluster: Cluster): void {
     for (const node of cluster.nodes.values()) node.Description.TLSInfo = next
     touch(cluster)
   }
-  clock.after(renewal.first + nodes.length * gap + renewal.settle, requestedSpec(end))
+  clock.after(renewal.initialDelayMs + nodes.length * gap + renewal.finalDelayMs, unlessSuperseded(end))
 }
 
 function touch(cluster: Cluster): void {

@@ -30,9 +30,12 @@ export interface StepStatus {
 
 /** How to tell when an accepted action is done. */
 export type FollowPlan =
-  /** Done when the new tasks are stable or the job has finished. `rollback` is true if the user requested a rollback. */
+  /**
+   * Done when the new tasks are stable or, for a job, when the job has finished. `rollback` is true if the
+   * user requested a rollback.
+   */
   | { readonly kind: 'serviceConverges'; readonly serviceId: string; readonly rollback: boolean }
-  /** Done when the run has finished. The service is treated as a job even if it is not in job mode. */
+  /** Done when the service's tasks have exited. The service is treated as a job even if it is not in job mode. */
   | { readonly kind: 'jobEnds'; readonly serviceId: string }
   /** Done when the last task of a removed service is gone. */
   | { readonly kind: 'tasksGone'; readonly serviceId: string }
@@ -50,12 +53,12 @@ export type FollowPlan =
       readonly connected: boolean
     }
   /**
-   * Done when every node has a certificate from the new root CA. `round` is CAConfig.ForceRotate, and
-   * `issuerBefore` is the issuer before the rotation.
+   * Done when every node has a certificate from the new root CA. `round` is the value of the
+   * CAConfig.ForceRotate counter for this rotation. `issuerBefore` is the certificate issuer before it.
    */
   | { readonly kind: 'caRotates'; readonly round: number; readonly issuerBefore: string }
   /**
-   * Swarmdeck runs the steps itself. The generator yields a status after each change.
+   * For an action with several steps, which Swarmdeck runs itself. `run` yields a status after each change.
    * The signal aborts if the user stops the operation. The generator then cancels the current request and
    * skips the remaining steps.
    */
@@ -63,7 +66,7 @@ export type FollowPlan =
       readonly kind: 'steps'
       readonly run: (tools: StepTools, signal: AbortSignal) => AsyncIterable<StepStatus>
     }
-  /** The action is complete once accepted. `detail` briefly describes the result. */
+  /** There is nothing to wait for after Docker accepts the request. `detail` briefly describes the result. */
   | { readonly kind: 'nothing'; readonly detail: string }
 
 export interface AcceptedAction {
@@ -79,21 +82,22 @@ export interface AcceptedAction {
   readonly undo: Action | null
   /** The action with its names and labels resolved, so that the equivalent CLI command can be shown. */
   readonly action: Action
-  /** Set if the command lines cannot be derived from the action alone. */
+  /** The equivalent CLI commands. Set only if they cannot be derived from `action`. */
   readonly commands?: readonly string[]
   /** Called before the operation does any work. */
   readonly onStart?: (operationId: string) => void
-  /** Runs after the change has converged and before the operation ends. If it throws, the operation fails with that error. */
+  /** A final check that runs after the change has converged. If it throws, the operation fails with that error. */
   readonly verify?: (tools: StepTools, signal: AbortSignal) => Promise<void>
   /**
-   * Checks the service's websites after the change has converged. Multi-step actions run this check in their
-   * own steps instead.
+   * Checks that the service's websites still respond after the change has converged. Multi-step actions omit
+   * this field and run the check as one of their steps.
    */
   readonly siteGuard?: SiteGuard | undefined
   readonly onEnd?: (state: OperationState, detail: string) => void
   /**
    * Lists the temporary changes that are still in effect, each with the command that reverts it. The list is
-   * shown if cleanup fails at shutdown. Replica counts in `replicaJournal` are reported separately.
+   * shown if cleanup fails at shutdown. Leave out temporary replica counts, because `replicaJournal` already
+   * reports them.
    */
   readonly leftovers?: () => readonly string[]
   /**

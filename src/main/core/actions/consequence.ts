@@ -7,11 +7,11 @@ export const consequence = (tone: Consequence['tone'], text: string, detail = ''
   detail,
 })
 
-/** `1 task`, `3 tasks`. */
+/** Returns text such as `1 task` or `3 tasks`. */
 export const pluralize = (count: number, singular: string, plural = `${singular}s`): string =>
   `${count} ${count === 1 ? singular : plural}`
 
-/** `a`, `a and b`, `a, b and 3 more`. */
+/** Joins names as in `a, b and c`. A list longer than `max` is shortened to `a, b, c and 2 more`. */
 export function formatList(names: readonly string[], max = 4): string {
   const shown = names.length <= max ? names : [...names.slice(0, max - 1), `${names.length - max + 1} more`]
   if (shown.length <= 1) return shown.join('')

@@ -1,4 +1,5 @@
-// How an action is previewed and run. Its schema and description are in `shared/actions`.
+// Types and helpers for implementing an action's `preview` and `run`. The schema and description of each
+// action are in `shared/actions`.
 import type { Action, ActionKind, ActionOf } from '../../../shared/actions/index.ts'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
 import type { Engine } from '../docker/engine.ts'
@@ -20,9 +21,9 @@ export interface ActionDefinition<Input extends Action, Tools = ActionTools> {
    * because Docker may be down.
    */
   readonly needsEngine?: false
-  /** Describes the effects without changing anything. Throws if `run` is known to fail. */
+  /** Describes the effects without changing anything. Throws if it is already clear that `run` would fail. */
   readonly preview: (action: Input, context: ActionContext<Tools>) => Promise<PreviewBody>
-  /** Resolves once the engine has accepted the action. */
+  /** Resolves once Docker has accepted the request. Docker may still be applying the change. */
   readonly run: (action: Input, context: ActionContext<Tools>) => Promise<AcceptedAction>
 }
 
@@ -34,7 +35,7 @@ export const defineAction = <Kind extends ActionKind, Tools = ActionTools>(
   definition: ActionDefinition<ActionOf<Kind>, Tools>,
 ): ActionDefinition<ActionOf<Kind>, Tools> => definition
 
-/** Supplies a feature's own tools to its actions, so that callers only need the common tools. */
+/** Wraps actions that need feature-specific dependencies, so that callers only have to pass `ActionTools`. */
 export function bindTools<Table extends Partial<ActionTable<Tools>>, Tools = never>(
   actions: Table,
   extend: (tools: ActionTools) => Tools,

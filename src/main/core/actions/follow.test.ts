@@ -34,7 +34,7 @@ test('waits for a lost connection and logs it once', async () => {
   await fake.close()
 })
 
-test('demoting the connected manager reports that the connection needs another one, even if the node still responds', async () => {
+test('after demoting the connected manager, tells the user to connect to another manager, even if the node still responds', async () => {
   const demotedNode = {
     ID: 'id1',
     Spec: { Role: 'worker', Availability: 'active' },

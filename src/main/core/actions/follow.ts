@@ -20,7 +20,7 @@ export interface FollowDeps {
 
 const POLL_INTERVAL_MS = 1000
 
-/** Plans for changes that Docker applies in the background while Swarmdeck polls their progress. */
+/** The kinds of change that Docker applies in the background while Swarmdeck polls their progress. */
 export type PolledPlan = Exclude<FollowPlan, { kind: 'nothing' | 'steps' }>
 
 /**
@@ -37,8 +37,8 @@ export async function* follow(
 }
 
 /**
- * Like `follow`, but with a custom `Follower`.
- * Errors: `timeout` if the change makes no progress or the cluster stays unreachable.
+ * Like `pollProgress`, but with a custom poller. Throws `timeout` if the change makes no progress or the
+ * cluster stays unreachable.
  */
 export async function* runFollower(
   follower: Follower,
@@ -73,7 +73,8 @@ export async function* runFollower(
     disconnectedSince = null
     last = status
     const { progress, detail, timeoutMs = STALL_TIMEOUT_MS } = status
-    // Restart the stall timer when the timeout changes, for example when a job ends during a drain.
+    // The timeout is part of the key, so a new timeout restarts the timer. For example, a drain switches to a
+    // shorter timeout once the node's last job has finished.
     if (stall.check(`${progress?.done}/${timeoutMs}`, Date.now()) >= timeoutMs)
       throw stallError(timeoutMs, detail)
     await pause(POLL_INTERVAL_MS, signal)

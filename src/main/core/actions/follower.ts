@@ -6,9 +6,9 @@ import type { Engine } from '../docker/engine.ts'
 import { PULL_ALLOWANCE_MS } from './timeouts.ts'
 
 export interface FollowStatus {
-  /** `running` while there is more to wait for. */
+  /** Polling continues as long as this is `running`. */
   readonly state: OperationState
-  /** Null if there is nothing to count. */
+  /** Null if the progress cannot be counted, as for a role change. */
   readonly progress: { readonly done: number; readonly total: number } | null
   /** A short status message. */
   readonly detail: string
@@ -18,7 +18,7 @@ export interface FollowStatus {
   readonly isUnreachable?: boolean
   /**
    * How long the operation may stay in this state without making progress. Defaults to `STALL_TIMEOUT_MS`. Use
-   * Infinity if the `Follower` enforces its own deadline.
+   * Infinity if the poller enforces its own deadline.
    */
   readonly timeoutMs?: number
   /** Set when a job has finished. */
@@ -27,7 +27,7 @@ export interface FollowStatus {
 
 export type Nodes = ReadonlyMap<string, Pick<SwarmNode, 'hostname' | 'state'>>
 
-/** Polls the progress of one change. `resume` is called if the connection was lost since the last poll. */
+/** Polls the progress of one change. `resume` is called after each poll that fails with a temporary error. */
 export interface Follower {
   poll(engine: Engine, nodes: Nodes, signal: AbortSignal): Promise<FollowStatus>
   resume(): void
@@ -49,9 +49,9 @@ export class StallTimer {
   }
 
   /**
-   * @param state a key for the current state, or null to always reset the timer
-   * @param tasks the tasks on reachable nodes
-   * @returns the time since the last progress
+   * @param state a key for the current state. A key that was not seen before resets the timer, and so does null.
+   * @param tasks the tasks on reachable nodes, used to detect image pulls
+   * @returns the milliseconds since the last progress
    */
   check(
     state: string | null,
@@ -69,7 +69,7 @@ export class StallTimer {
     return nowMs - this.#progressAt
   }
 
-  /** Excludes the time since the last check from the timer. Called when the cluster was unreachable. */
+  /** Call while the cluster is unreachable, so that the outage does not count as time without progress. */
   skipTo(nowMs: number): void {
     if (this.#progressAt !== null) this.#progressAt += nowMs - this.#checkedAt
     this.#checkedAt = nowMs

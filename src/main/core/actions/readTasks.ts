@@ -1,4 +1,4 @@
-// Reads the tasks that an operation is waiting for. Always uses a filter, never the full task list.
+// Reads the tasks that an operation is waiting for. Requests are filtered, because the full list can be huge.
 import type { Task } from '../../../shared/model/task.ts'
 import type { Engine } from '../docker/engine.ts'
 import { requestJson } from '../docker/readRequests.ts'

@@ -75,7 +75,7 @@ export async function* runBatch(
 /** The maximum number of errors in the summary. Each step still shows its own error. */
 const MAX_LISTED_ERRORS = 4
 
-/** Returns the messages of the remaining errors, to append to the first error's message. */
+/** Returns the messages of all errors except the first, which `runSteps` already reports. */
 function describeOtherErrors(errors: readonly AppError[]): string[] {
   const messages = [...new Set(errors.map(({ message }) => message))].slice(0, MAX_LISTED_ERRORS)
   const unlisted = errors.length - messages.length

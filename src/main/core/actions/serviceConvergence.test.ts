@@ -117,7 +117,7 @@ test('converges as soon as Docker reports the update as completed', () => {
   expect(poll(running(3), { state: 'completed' })).toMatchObject({ state: 'converged' })
 })
 
-test('a slow image pull gets an hour more', () => {
+test('a slow image pull extends the timeout by up to an hour', () => {
   const poll = createPoller({ replicas: 1 })
   const pulling = [task('a', 1, 'preparing')]
   poll(pulling)
@@ -323,7 +323,7 @@ describe('a service that runs once', () => {
     expect(poll(tasks, { ...once, after: 15_000 })).toMatchObject({ state: 'failed' })
   })
 
-  test('in global mode, counts completed tasks on nodes that have gone down since', () => {
+  test('in global mode, counts a completed task even if its node is now down', () => {
     const mode = { kind: 'global' } as const
     const on = (nodeId: string) => ({ ...done(0), id: nodeId, slot: null, nodeId })
     expect(createPoller()([on('n1'), on('n2')], { ...once, mode })).toMatchObject({
@@ -361,7 +361,7 @@ test('reports when the first health check is due', () => {
 describe('every wait has a deadline', () => {
   const after = 11 * 60_000
 
-  test('an update that waits for a node that is down names the node', () => {
+  test('an update that is blocked by a down node times out and names the node', () => {
     const poll = createPoller()
     const onNode = (id: string, nodeId: string, state: Task['state']) =>
       task(id, 0, state, { slot: null, nodeId })
@@ -372,13 +372,13 @@ describe('every wait has a deadline', () => {
     expect(poll(tasks, { ...update, after })).toMatchObject({ state: 'failed', detail })
   })
 
-  test('an automatic rollback that hangs', () => {
+  test('an automatic rollback that hangs times out', () => {
     const poll = createPoller()
     expect(poll(running(1), { state: 'rollback_started' }).state).toBe('running')
     expect(poll(running(1), { state: 'rollback_started', after }).state).toBe('failed')
   })
 
-  test('a task that keeps exiting with code 0 and restarting', () => {
+  test('a task that keeps exiting with code 0 and restarting times out', () => {
     const poll = createPoller({ replicas: 1 })
     const states = Array.from({ length: 12 }, (_, round) => {
       poll(running(1, `round${round}`), { after: 60_000 })

@@ -1,6 +1,6 @@
-// Decides whether a service change has converged, as `docker service update` does. Docker's update status is
-// used if it exists. Otherwise, every up-to-date task must keep running. For a service that runs only once,
-// every task must complete instead.
+// Decides whether a service change has converged, as `docker service update` does. If Docker reports an
+// update status, that status decides. Otherwise, all tasks with the new spec must stay running for a while.
+// If the service runs only once, its tasks must complete instead.
 import { isDeepStrictEqual } from 'node:util'
 import { getPath, numberOf } from '../../../shared/util/json.ts'
 import { ignoresStartInterval, type SwarmNode } from '../../../shared/model/node.ts'
@@ -15,7 +15,7 @@ import { describeDownNodes, explainTaskFailure, onNodes, describeTaskProblem } f
 /** The result of one poll: the service and the tasks of its current spec. */
 export interface ServiceSnapshot {
   readonly service: Pick<Service, 'mode' | 'restart' | 'constraints' | 'ports' | 'update'>
-  /** The raw spec, to detect changes by someone else. */
+  /** The raw spec. It is compared between polls to detect that someone else has changed the service. */
   readonly spec: unknown
   readonly tasks: readonly Task[]
   /** All tasks of the service, regardless of their spec. Loaded only if the update is paused or rolling back. */
@@ -52,8 +52,8 @@ type TaskCounts = Pick<FollowStatus, 'progress' | 'log'> & {
 }
 
 /**
- * If this returns true, the caller must load all of the service's tasks into `tried`. The task that failed
- * may not use the current spec.
+ * If this returns true, the caller must load all of the service's tasks into `allTasks`. They are needed to
+ * explain the failure, because the failed task may have a different spec than the service has now.
  */
 export const isPausedOrRolledBack = ({ update }: Pick<Service, 'update'>): boolean =>
   update.state === 'paused' || update.state.startsWith('rollback')
@@ -103,7 +103,8 @@ export class ServiceConvergence {
     switch (state) {
       case 'paused':
       case 'rollback_paused': {
-        // Docker pauses an update if a task exits early, even successfully. Ignore the pause if all tasks have settled.
+        // Docker pauses an update if a task exits early, even with code 0. That is expected for a service that
+        // runs once, so ignore the pause if every task is running or completed.
         if (counts.settled && counts.completedSlots.size > 0 && !isAutoRollback) break
         const what = state === 'paused' ? 'update' : 'rollback'
         return finalStatus('paused', counts, `The ${what} is paused: ${this.#causeOf(snapshot) ?? message}`)
@@ -122,7 +123,10 @@ export class ServiceConvergence {
     return this.#checkTasks(snapshot, counts)
   }
 
-  /** Explains why the new version did not start. Uses the task named in Docker's update status, or the last failed task. */
+  /**
+   * Explains why the new version did not start. The reason comes from the task that Docker's update status
+   * names, or else from the task that failed last.
+   */
   #causeOf({ service, tried, nodes }: ServiceSnapshot): string | null {
     if (this.#cause !== null) return this.#cause
     const namedTaskId = /\btask (\w+)/.exec(service.update.message)?.[1]
@@ -176,7 +180,7 @@ export class ServiceConvergence {
   #failure(snapshot: ServiceSnapshot, counts: TaskCounts): string | null {
     const { state } = snapshot.service.update
     const why = counts.why ?? 'the tasks are not starting'
-    // During an update, Docker applies the service's failure action.
+    // During an update or rollback, Docker applies the service's failure action. Wait for that result.
     if (state === 'updating' || state === 'rollback_started') return null
     const unresolvedFailures = [...this.#failed.values()].filter(
       (task) => !counts.completedSlots.has(getSlotKey(task)),
@@ -236,7 +240,7 @@ export class ServiceConvergence {
   }
 }
 
-/** Reports unfinished tasks on nodes that are down, because Docker's updater would wait for them forever. */
+/** Names the down nodes that have unfinished tasks. A rolling update waits forever for such tasks. */
 const findDownNodes = ({ tasks, nodes }: ServiceSnapshot): string | null =>
   describeDownNodes(
     tasks.filter(({ phase }) => phase !== 'complete' && phase !== 'failed'),
@@ -253,7 +257,8 @@ function describeStall(snapshot: ServiceSnapshot, { why, settled }: TaskCounts):
   if (stopping.length > 0) return `the tasks are not stopping${onNodes(stopping, nodes)}`
   if (service.update.state !== 'updating' && service.update.state !== 'rollback_started')
     return settled || tasks.length > 0 ? 'the tasks keep stopping' : 'the tasks are not starting'
-  // Check all nodes: the blocking task may use the previous spec, and `tasks` would not include it.
+  // Report every node that is down. The update may be waiting for an old task, and `tasks` contains only
+  // tasks with the new spec.
   const down = describeDownNodes(
     [...nodes.keys()].map((nodeId) => ({ nodeId })),
     nodes,
@@ -290,7 +295,7 @@ function describeConverged(
   return service.mode.kind === 'global' ? `${tasks}, one on each eligible node` : tasks
 }
 
-/** A task stays in `starting` until its first health check. That can take minutes, so show when it is due. */
+/** A task stays in `starting` until a health check passes. That can take minutes, so show when the first is due. */
 function describeFirstHealthCheck({ tasks, spec, nodes, nowMs }: ServiceSnapshot): string {
   const check = getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Healthcheck')
   const [intervalNs, startIntervalNs] = [

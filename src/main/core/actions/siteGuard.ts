@@ -5,15 +5,15 @@ import type { StepStatus } from './acceptedAction.ts'
 export interface SiteVerdict {
   readonly state: 'converged' | 'failed' | 'rolledBack' | 'stopped'
   readonly detail: string
-  /** True if a site that worked before the deploy gave no clear response after it. */
+  /** True if the check could not determine whether a website still works after the deploy. */
   readonly isUnverified?: boolean
 }
 
-/** The text to append to the result of a deploy that converged. */
+/** Returns a note to append to a successful deploy's message if a website could not be verified. */
 export const unverifiedSuffix = (verdict: SiteVerdict | null): string =>
   verdict?.isUnverified === true ? `. ${verdict.detail}` : ''
 
-/** Call after the deploy has converged. Yields progress messages. */
+/** Checks that the websites still work, and yields progress messages. Call after the deploy has converged. */
 export type SiteGuard = (signal: AbortSignal) => AsyncGenerator<string, SiteVerdict>
 
 export interface GuardedDeploy {
@@ -28,7 +28,7 @@ export interface GuardedDeploy {
   readonly isAutomatic?: boolean | undefined
 }
 
-/** Runs the guard, and converts its progress messages with `toUpdate`. */
+/** Runs the website check and returns its result. Yields each progress message, converted with `toUpdate`. */
 export async function* runSiteGuard<Update>(
   guard: SiteGuard,
   toUpdate: (detail: string) => Update,

@@ -120,7 +120,7 @@ describe('steps with dependencies', () => {
     expect(error).toMatchObject({ code: 'timeout', message: 'b is silent. Half done.' })
   })
 
-  it('start once Docker has accepted their dependency, while it is still being followed', async () => {
+  it('start once Docker has accepted their dependency, without waiting for it to converge', async () => {
     const followed: Step = {
       ...step('a', [], 5),
       run: async function* () {

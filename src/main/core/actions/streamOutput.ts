@@ -3,11 +3,11 @@ import type { StepProgress } from './steps.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
 const FLUSH_INTERVAL_MS = 250
-/** The operation log keeps no more lines than this. */
+/** The operation log keeps only this many lines, so sending a larger batch would be pointless. */
 const MAX_BATCH_LINES = 200
 
 /**
- * Runs `work` and yields its output in batches, with the last line as the detail.
+ * Runs `work` and yields its output in batches. The last line of each batch becomes the status message.
  * Flushes the remaining output before it returns the result or rethrows the error.
  */
 export async function* streamOutput<T>(

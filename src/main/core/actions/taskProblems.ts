@@ -49,8 +49,8 @@ export function onNodes(tasks: readonly Placed[], nodes: ProblemContext['nodes']
 }
 
 /**
- * Returns a message such as `node3 is down` for the nodes of these tasks. Returns null if no such node is
- * down.
+ * Returns a message such as `node3 is down` if any of these tasks is on a node that is down. Otherwise
+ * returns null.
  */
 export function describeDownNodes(tasks: readonly Placed[], nodes: Nodes): string | null {
   const lost = tasks.filter(({ nodeId }) => nodes.get(nodeId ?? '')?.state === 'down')

@@ -17,7 +17,7 @@ beforeEach(() => void vi.useFakeTimers({ now: 0 }))
 afterEach(() => void vi.useRealTimers())
 
 /**
- * Each poll takes a minute.
+ * Runs `work` until it times out. Each poll advances the fake clock by one minute.
  * @returns the error and the minute in which it was thrown
  */
 async function timeOut(work: (poll: () => number) => AsyncGenerator<unknown, unknown>) {

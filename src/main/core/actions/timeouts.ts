@@ -3,18 +3,18 @@ import { AppError } from '../../../shared/errors.ts'
 
 const MINUTE_MS = 60_000
 
-/** The default limit for a wait without progress. */
+/** By default, an operation fails after making no progress for this long. */
 export const STALL_TIMEOUT_MS = 10 * MINUTE_MS
 /** Extra time allowed for pulling a task's image, because Docker reports no progress during a pull. */
 export const PULL_ALLOWANCE_MS = 60 * MINUTE_MS
-/** Tasks may have a long stop grace period. */
+/** How long to wait for tasks to stop. This is generous, because a service can set a long stop grace period. */
 export const TASK_STOP_TIMEOUT_MS = 30 * MINUTE_MS
 /** A running job shows no progress, so only its total time is limited. */
 export const JOB_TIMEOUT_MS = 24 * 60 * MINUTE_MS
 export const CONNECTION_TIMEOUT_MS = 30 * MINUTE_MS
 /**
- * This timeout is long because the retried request may be restarting a stopped service. Giving up would
- * leave that service down.
+ * How long to keep retrying a request. The limit is high because the request may be restarting a stopped
+ * service, and giving up would leave that service down.
  */
 export const RETRY_TIMEOUT_MS = 24 * 60 * MINUTE_MS
 

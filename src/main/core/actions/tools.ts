@@ -12,19 +12,23 @@ import type { ActionContext, PreviewBody } from './defineAction.ts'
 import type { GuardedDeploy, SiteGuard } from './siteGuard.ts'
 
 /**
- * Dependencies available to every action. Features provide some of them through `Feature.tools`, so actions
- * need not import those features. A dependency that only one feature uses belongs in its own `tools.ts`.
+ * Dependencies available to every action. Features provide some of them through `Feature.tools`, so that
+ * actions do not have to import those features. If only one feature uses a dependency, declare it in that
+ * feature instead.
  */
 export interface ActionTools {
   readonly connection: { readonly id: string; readonly name: string }
   readonly caller: Caller
   /** Waits until the cluster state is synced. */
   clusterState(signal: AbortSignal): Promise<ClusterState>
-  /** Provides access to a node's Docker API and shell. Do not close the returned host. Errors: `nodeLink.*`, `ssh.*`. */
+  /**
+   * Provides access to a node's Docker API and shell. The host is shared, so do not close it. Throws a
+   * `nodeLink.*` or `ssh.*` error if the node cannot be reached.
+   */
   nodeHost(nodeId: string, signal: AbortSignal): Promise<Host>
-  /** The host that the connection points to, even if it is not in a swarm. Do not close the returned host. */
+  /** Returns the host that Swarmdeck is connected to, even if it is not in a swarm. Do not close this shared host. */
   connectedHost(signal: AbortSignal): Promise<Host>
-  /** The engine's socket path on its host. Null if the connection uses no socket. */
+  /** The path of the Docker socket on the connected host. Null if the connection uses no socket. */
   readonly socket: string | null
 
   /** The latest node metrics. Empty if metrics are not being collected. */
@@ -38,8 +42,8 @@ export interface ActionTools {
   sharePassword(profileId: string): string | null
   readonly stackFile: StackFileTools
   /**
-   * Nodes that do not respond are missing from the result.
-   * @param nodeIds all nodes if undefined
+   * Looks up volumes by name on each node. Nodes that do not respond are missing from the result.
+   * @param nodeIds the nodes to search, or undefined to search all nodes
    */
   findVolumes(
     names: readonly string[],
@@ -47,9 +51,12 @@ export interface ActionTools {
     signal: AbortSignal,
   ): Promise<VolumesByNode>
   readonly imageUses: ImageUses
-  /** The in-process registry that delivers images over node connections. */
+  /** Returns a registry that runs inside Swarmdeck. Nodes pull images from it over Swarmdeck's connections to them. */
   imageRegistry(): Promise<ImageRegistry>
-  /** Finds the newest tag within the allowed version range. Errors: `registry.refused`, `registry.unreachable`. */
+  /**
+   * Finds the newest patch or minor version of an image. Throws `registry.refused` or `registry.unreachable`
+   * if the tags cannot be listed.
+   */
   newestImage(
     image: string,
     step: 'patch' | 'minor',
@@ -58,11 +65,14 @@ export interface ActionTools {
   ): Promise<string>
   /** Records temporary replica counts, such as during a drain, so that they can be restored after a crash. */
   readonly replicaJournal: ReplicaJournal
-  /** Throws `data.atRisk` if the changes put data at risk. Used by actions that compute their changes while running. */
+  /**
+   * Throws `data.atRisk` if the changes put data at risk. An action calls this if its changes are only known
+   * once it runs, and so cannot be checked in advance.
+   */
   readonly guardData?: (changes: readonly SpecChange[]) => Promise<void>
   /**
-   * Call this before a deploy changes anything. Returns undefined if none of the deployed services has a
-   * working website.
+   * Records which websites work now, and returns a function that rechecks them after the deploy. Call this
+   * before the deploy changes anything. Returns undefined if none of the services has a working website.
    */
   readonly guardSites?: (deploy: GuardedDeploy, signal: AbortSignal) => Promise<SiteGuard | undefined>
   /**
@@ -116,11 +126,14 @@ export interface Pin {
   readonly name: string
   /** IDs of the nodes that hold the service's data. Empty if the service can run on any node. */
   readonly nodes: readonly string[]
-  /** The constraints added to the spec. Empty if the service's existing constraints already pin it. */
+  /** The constraints added to the spec. Empty if existing constraints already keep the service on `nodes`. */
   readonly constraints: readonly string[]
 }
 
-/** Persists temporary placement constraints, so they can be removed after a crash. Errors: `store.failed`. */
+/**
+ * Saves temporary placement constraints, so that they can be removed after a crash. Methods throw
+ * `store.failed` on a database error.
+ */
 export interface PinJournal {
   get(serviceId: string): Pin | null
   add(pin: Pin): void
@@ -134,7 +147,10 @@ export interface PinJournal {
   isHeld?(serviceId: string): boolean
 }
 
-/** Errors: `store.failed`. */
+/**
+ * Records temporary changes to replica counts, so that they can be reverted after a crash. Methods throw
+ * `store.failed` on a database error.
+ */
 export interface ReplicaJournal {
   note(task: { readonly id: string; readonly name: string; readonly from: number; readonly to: number }): void
   forget(serviceId: string): void
@@ -150,17 +166,17 @@ export interface FoundVolume {
   readonly name: string
   /** The stack that created the volume. */
   readonly stack: string | null
-  /** Includes the driver name under the key `driver`. Passwords are omitted. */
+  /** The volume's driver options, without passwords. The key `driver` holds the driver name. */
   readonly options: Readonly<Record<string, string>>
-  /** A fingerprint of the omitted password, so that volumes with different passwords can be told apart. */
+  /** A fingerprint of the volume's password. It lets callers compare passwords without seeing them. */
   readonly passwordMark: string
 }
 
-/** By node id. Unreachable nodes are missing. */
+/** Volumes by node ID. Unreachable nodes have no entry. */
 export type VolumesByNode = ReadonlyMap<string, readonly FoundVolume[]>
 
 export interface NewestImageOptions {
-  /** Images whose tags are skipped, with or without a digest. */
+  /** Image references whose tags must not be chosen. Each reference may include a digest. */
   readonly except?: readonly string[] | undefined
   /** True for a preview. Previews refresh every few seconds, so they may use a cached tag list. */
   readonly isPreview?: boolean
@@ -172,8 +188,8 @@ export interface ImageRule {
   readonly isOneTime: boolean
   readonly hasSucceeded: boolean
   /**
-   * Saves the image update rule's state for this service. Stores `lastImage`, and adds `rejected` to the list
-   * of images to skip.
+   * Saves state about this service for the rule's next run. `lastImage` replaces the saved value. `rejected` is
+   * added to the images that the rule skips.
    */
   remember(service: string, memory: { readonly lastImage?: string; readonly rejected?: string }): void
 }
@@ -185,17 +201,20 @@ export interface SpecChange {
   readonly after: Json
   /** Whether running tasks are replaced. */
   readonly restarts: boolean
-  /** Whether new constraints may let a waiting task start. */
+  /** True if the new placement constraints may allow a pending task to be scheduled. */
   readonly placesWaitingTask?: boolean
-  /** True if the caller pins the service to its node. Tasks then move only if that node cannot run them. */
+  /**
+   * True if the caller adds a constraint that keeps the service on its current node. Tasks then move only if
+   * that node cannot run them.
+   */
   readonly isPinned?: boolean
 }
 
 export interface DataMove {
-  /** Volume names. They are equal if only the node changed. */
+  /** The old and new volume names. They are equal if the volume only moved to another node. */
   readonly from: string
   readonly to: string
-  /** If set, volumes with the same name on other nodes have not moved. */
+  /** The node that the data moved from. If set, volumes with the same name on other nodes are not affected. */
   readonly fromNode?: { readonly id: string; readonly hostname: string }
   /** The nodes that have the new volume. Empty if the data stayed on its nodes. */
   readonly nodes: ReadonlyArray<{

@@ -5,8 +5,8 @@ import type { Follower, FollowStatus } from './follower.ts'
 
 /**
  * Polls GET /swarm and GET /nodes.
- * @param round CAConfig.ForceRotate of this rotation
- * @param issuerBefore the issuer before the rotation
+ * @param round the value of the CAConfig.ForceRotate counter, which identifies this rotation
+ * @param issuerBefore the certificate issuer before the rotation
  */
 export function watchCaRotation(round: number, issuerBefore: string): Follower {
   let lastBlocker = ''

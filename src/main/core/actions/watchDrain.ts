@@ -19,7 +19,7 @@ interface DrainSnapshot {
   readonly jobs: readonly string[]
 }
 
-/** Polls the node and its tasks. Also calls GET /services once for each job running there. */
+/** Polls the node and its tasks. If a job is running on the node, its name is looked up once for the status. */
 export function watchDrain(nodeId: string): Follower {
   const seen = new Set<string>()
   const jobNames = new Map<string, string>()

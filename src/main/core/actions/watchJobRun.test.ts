@@ -63,7 +63,7 @@ test('a global job fails if it fails on one node', () => {
   })
 })
 
-test('a run that someone starts again is superseded', () => {
+test('a run is superseded if someone starts the job again', () => {
   const check = follow()
   check([task('a', 'running')])
   expect(check([task('b', 'complete')], 1000, 2).state).toBe('superseded')
@@ -81,13 +81,13 @@ describe('a job with a restart policy', () => {
     expect(check([failed('f0'), task('next', 'complete')]).state).toBe('converged')
   })
 
-  test('without max_attempts fails after a minute of failures', () => {
+  test('fails after a minute of failures if max_attempts is not set', () => {
     const check = follow()
     check(attempts(1))
     expect(check(attempts(5), MINUTE_MS)).toMatchObject({ state: 'failed', exitCode: 3 })
   })
 
-  test('with max_attempts gets all of its attempts', () => {
+  test('does not fail until it has used up max_attempts', () => {
     const check = follow({}, { MaxAttempts: 5 })
     check(attempts(1))
     expect(check(attempts(5), 5 * MINUTE_MS).state).toBe('running')
@@ -96,7 +96,7 @@ describe('a job with a restart policy', () => {
 })
 
 describe('deadlines', () => {
-  test('a running job is followed for 24 hours', () => {
+  test('waits up to 24 hours for a running job', () => {
     const check = follow()
     const running = [task('a', 'running')]
     check(running)
@@ -107,7 +107,7 @@ describe('deadlines', () => {
     })
   })
 
-  test('a slow image pull gets an hour more, and the job can still start after it', () => {
+  test('a slow image pull extends the timeout by up to an hour, and the job can start afterward', () => {
     const [check, stuck] = [follow(), follow()]
     const pulling = [task('a', 'preparing')]
     check(pulling)
@@ -137,7 +137,7 @@ describe('deadlines', () => {
   })
 })
 
-describe('following a job update', () => {
+describe('monitoring a job update', () => {
   let fake: FakeEngine
   afterEach(() => fake.close())
 

@@ -34,7 +34,7 @@ export class JobRun {
   #startedAt: number | null = null
   #firstFailureAt: number | null = null
   #abandonedSince: number | null = null
-  /** Failed tasks seen so far. Docker itself keeps only the last few tasks of each slot. */
+  /** Failed tasks from all polls. They are collected here because Docker keeps only a few tasks per slot. */
   readonly #failed = new Map<string, Task>()
   readonly #stall = new StallTimer()
 
@@ -74,7 +74,7 @@ export class JobRun {
     }
     const { mode } = service
     if (mode.kind === 'replicated-job' && total === 0) return end('converged', 'The job has no task to run')
-    // The tasks of a global service appear one by one while its update runs.
+    // During an update, Docker creates a global service's tasks one by one, so the total is not final yet.
     const isGrowing = mode.kind === 'global' && service.update.state === 'updating'
     if (total > 0 && done.size >= total && !isGrowing) return end('converged', 'The job is done', 0)
 
@@ -87,7 +87,8 @@ export class JobRun {
     if (last !== undefined) {
       const attempts = failures.filter((task) => getSlotKey(task) === getSlotKey(last)).length
       const failure = `The job failed${attempts > 1 ? ` ${attempts} times, most recently` : ''}${describeExit(last, snapshot)}`
-      // Whenever one task of a job completes, Docker also replaces failed tasks, regardless of the restart policy.
+      // When one task of a job completes, Docker also replaces the job's failed tasks, regardless of the restart
+      // policy. So even with the policy `none`, a job's failure is final only if no task has completed.
       const isFinal = service.restart === 'none' && (done.size === 0 || !isJob(service))
       const graceMs = isFinal ? 0 : ABANDONED_AFTER_MS
       if (this.#abandonedSince !== null && nowMs - this.#abandonedSince >= graceMs)
@@ -116,7 +117,8 @@ export class JobRun {
 
   #hasUsedUpRetries(snapshot: JobSnapshot, attempts: number): boolean {
     const maxAttempts = numberOf(restartPolicy(snapshot, 'MaxAttempts'))
-    // The first attempt does not count as a restart. Docker ignores the limit for global jobs.
+    // MaxAttempts counts restarts, so a job may run once more than that. Docker ignores this limit for global
+    // jobs and keeps retrying, but Swarmdeck still reports them as failed.
     if (maxAttempts > 0) return attempts > maxAttempts
     return (
       attempts >= MIN_FAILURES && snapshot.nowMs - (this.#firstFailureAt ?? snapshot.nowMs) >= MIN_RETRY_MS
@@ -127,7 +129,7 @@ export class JobRun {
 const restartPolicy = ({ spec }: JobSnapshot, field: string): unknown =>
   getPath(spec, 'TaskTemplate', 'RestartPolicy', field)
 
-/** A global job must complete on every node that got a task. */
+/** Returns how many tasks must complete. A global job needs one on each node that was assigned a task. */
 function countRuns({ service: { mode }, tasks }: JobSnapshot): number {
   if (mode.kind === 'replicated-job') return mode.total
   return mode.kind === 'replicated' ? mode.replicas : new Set(tasks.map(getSlotKey)).size

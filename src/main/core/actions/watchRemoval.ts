@@ -27,12 +27,12 @@ export function watchRemoval(serviceId: string, name: string): Follower {
   }
 }
 
-/** Includes tasks whose container has yet to be created. */
+/** Also true for a task that is still starting, because it is about to get a container. */
 const hasContainer = ({ phase }: Task): boolean =>
   phase === 'running' || phase === 'starting' || phase === 'stopping'
 
 /**
- * @param unreachable tasks on down nodes, which stop when the node is back
+ * @param unreachable the number of tasks on down nodes. These tasks stop only when their node is back online.
  * @param location a message suffix, such as ` on node2`
  */
 export function getRemovalStatus(

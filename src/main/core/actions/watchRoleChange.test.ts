@@ -34,7 +34,7 @@ async function followPromotion() {
   return { now: nodeStatus, after }
 }
 
-test('waits for an unreachable node and logs the likely blocked port once after two minutes', async () => {
+test('if a promoted node stays unreachable for two minutes, logs once that its port is probably blocked', async () => {
   const { now: nodeStatus, after } = await followPromotion()
   expect(await after(0)).toMatchObject({ state: 'running', detail: 'node2 is joining the managers' })
   nodeStatus.state = 'down'
@@ -52,7 +52,7 @@ test('waits for an unreachable node and logs the likely blocked port once after 
   expect(await after(1)).toMatchObject({ state: 'converged', detail: 'node2 is a reachable manager' })
 })
 
-test('for a node promoted while down, the two minutes start when it is back', async () => {
+test('if a node is promoted while down, the blocked port warning waits until two minutes after it is back', async () => {
   const { now: nodeStatus, after } = await followPromotion()
   nodeStatus.state = 'down'
   await after(0)

@@ -7,8 +7,8 @@ import type { Follower, FollowStatus } from './follower.ts'
 type Role = SwarmNode['role']
 
 /**
- * A ready node normally becomes a manager within seconds. But the leader can stall for 90 seconds after
- * another manager has joined (Engine 20.10 on a busy host).
+ * A ready node normally becomes a manager within seconds. This limit is much higher, because the leader can
+ * stall for 90 seconds after another manager has joined (seen with Engine 20.10 on a busy host).
  */
 const PROMOTION_STUCK_AFTER_MS = 120_000
 
@@ -27,7 +27,8 @@ export function watchRoleChange(nodeId: string, role: Role, connected: boolean):
       try {
         const node = await getNode(engine, nodeId, signal)
         name = node.hostname
-        // A demoted node still responds to manager requests for a moment.
+        // A demoted node still responds to manager requests for a moment. Tell the user now to connect to
+        // another manager, because later requests will fail.
         if (connected && role === 'worker' && node.role === 'worker' && node.manager === null) {
           return finalStatus('converged', describeSelfDemotion(name))
         }
@@ -43,7 +44,7 @@ export function watchRoleChange(nodeId: string, role: Role, connected: boolean):
         if (!(error instanceof AppError)) throw error
         if (error.code === 'engine.notFound')
           return finalStatus('superseded', `Someone removed ${name} during the role change`)
-        // Workers reject node requests, so this error confirms the demotion.
+        // Only managers can inspect nodes, so this error confirms that the connected node is now a worker.
         if (connected && role === 'worker' && error.code === 'swarm.notManager') {
           return finalStatus('converged', describeSelfDemotion(name))
         }

@@ -22,7 +22,7 @@ interface ServiceWithTasks {
   readonly service: ReturnType<typeof normalizeService>
   /** The tasks that use the current spec. For a job, only the tasks of the current run. */
   readonly tasks: readonly Task[]
-  /** After a rollback, all tasks of the service, including those of the failed update. Otherwise empty. */
+  /** All tasks of the service, regardless of their spec. Empty unless the update is paused or was rolled back. */
   readonly tried: readonly Task[]
 }
 /** Resolves to undefined if the service does not exist. */
@@ -106,7 +106,7 @@ const readSingleService: ServiceReader = async (engine, id, nodes, signal) => {
 const BATCH_INTERVAL_MS = 1200
 const READ_TIMEOUT_MS = 25_000
 
-/** Combines the polls of many watched services into about one request per second. */
+/** Returns a reader that batches the polls of many services, and reads them together about once per second. */
 export function createBatchReader(): ServiceReader {
   let next: {
     readonly ids: Set<string>
@@ -130,7 +130,8 @@ export function createBatchReader(): ServiceReader {
             limit,
           )
         }
-        // Retry once: the whole task query fails if a service is removed between the two requests.
+        // Docker rejects the whole task query if one service was removed after the services were listed. Retry
+        // once with a fresh list.
         return readAll().catch((error: unknown) => {
           if (error instanceof AppError && error.code === 'engine.notFound') return readAll()
           throw error
@@ -143,7 +144,7 @@ export function createBatchReader(): ServiceReader {
   }
 }
 
-/** The result is keyed by service id. */
+/** Loads the tasks of these services. The result is keyed by service ID. */
 async function withTasks(
   engine: Engine,
   found: readonly RawService[],
@@ -156,6 +157,7 @@ async function withTasks(
     nodeName: (id) => nodes.get(id)?.hostname,
   }
   // If a job was redeployed without changes, Docker's `_up-to-date` filter also matches tasks of earlier runs.
+  // Compare the job iteration to exclude those tasks.
   const iterations = new Map<unknown, number>(found.map((raw) => [raw.ID, iterationOf(raw['JobStatus'])]))
   const isCurrentRun = (task: unknown): boolean =>
     iterationOf(task) === iterations.get(getPath(task, 'ServiceID'))

@@ -115,7 +115,7 @@ describe('disabling an adaptation', () => {
     })
   })
 
-  it('has no effect if Docker would reject the file', () => {
+  it('has no effect if Docker would reject the file without the adaptation', () => {
     const adapted = adapt(corpus('limits'), { 'services.solver.mem_limit': { on: false } })
     expect(dataOf(adapted).services.solver).not.toHaveProperty('mem_limit')
   })

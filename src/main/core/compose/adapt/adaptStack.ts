@@ -35,13 +35,13 @@ export interface AdaptResult {
 }
 
 /**
- * Idempotent. Invalid YAML is left unchanged for validation to report.
+ * Adapting the result again changes nothing. Invalid YAML is left unchanged, so that validation reports it.
  *
  * @param stack the stack name, used in image names and paths
  * @param choices the user's choices by adaptation ID
- * @param env variables for image names and build arguments, if the source does not have them all
- * @param shares saved shares to offer for volumes
- * @param nodes candidate nodes for placement, best first
+ * @param env variables to interpolate in image names and build arguments. Pass this if `source.env` is incomplete.
+ * @param shares saved network shares that the user can choose as storage for volumes
+ * @param nodes the nodes that services can be placed on, with the preferred node first
  * @param managers the subset of `nodes` that are managers
  */
 export function adaptStack(
@@ -199,8 +199,8 @@ function adaptProfiles(definitions: readonly RuleContext[]): ReadonlySet<string>
   for (const { service, node, markChanged } of definitions) {
     if (removed.has(service ?? '') || !hasKey(node, 'profiles')) continue
     dropKey(node, 'profiles')
-    // Mark this service as changed explicitly. Each profile has only one proposal, and that proposal may belong
-    // to another service.
+    // Proposing a change normally marks the service as changed. But each profile is proposed only once, for the
+    // first service that uses it, so the other services must be marked here.
     markChanged()
   }
   return removed
@@ -231,10 +231,10 @@ function isProfileEnabled(context: RuleContext, profile: string, services: strin
 
 // Service definitions are copied out of each file, adapted, and written back only if they changed.
 
-/** Applies the file-level rules and returns one context per file, in merge order. */
+/** Applies the rules that affect a whole file, such as `include`. Returns one context per file, in merge order. */
 function prepareFiles(stack: AdaptContext): readonly RuleContext[] {
   const fileContexts = new Map<string, RuleContext>()
-  // Included files are inserted after the current file, so the loop visits them next.
+  // `adaptInclude` inserts included files into `stack.compose` after the current file, so they are visited next.
   for (const path of stack.compose) {
     const file = stack.yaml(path)
     if (file === null || file.root === null || fileContexts.has(path)) continue
@@ -255,7 +255,7 @@ interface ServiceDefinition extends RuleContext {
   readonly pair: Pair
 }
 
-/** Also registers each definition in `stack.services`, so that rules can find it. */
+/** Returns the file's service definitions. Also adds them to `stack.services`, where the rules look them up. */
 function collectServiceDefinitions({ stack, file, node: root }: RuleContext): readonly ServiceDefinition[] {
   const services = mapIn(root, 'services')
   if (services === null) return []
@@ -279,7 +279,7 @@ function createResetNode(): YAMLMap {
   return node
 }
 
-/** Unchanged services keep their original text, including aliases. */
+/** Writes changed services back to their files. Other services keep their original text and YAML aliases. */
 function writeBackServices(definitions: readonly ServiceDefinition[], removed: ReadonlySet<string>): void {
   markOrphanedAliases(definitions, removed)
   for (const { service, services, pair, node, isChanged } of definitions) {

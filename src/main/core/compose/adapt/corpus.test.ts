@@ -1,4 +1,4 @@
-// Checks that every corpus file is Swarm-compatible after adapting and that Docker accepts it.
+// Adapts every sample Compose file, and checks that the result is Swarm-compatible and that Docker accepts it.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'

@@ -20,7 +20,7 @@ import {
   ensureMap,
 } from './yamlNodes.ts'
 
-/** These lists are concatenated. All other lists are replaced. */
+/** For these keys, the lists of the base and the extending service are concatenated instead of replaced. */
 const concatenatedKeys = new Set([
   'ports',
   'expose',
@@ -58,7 +58,7 @@ export function inlineExtends(context: RuleContext): void {
     effect: base === null ? 'refused' : 'changed',
     title:
       base === null
-        ? `extends is removed: ${reference?.service ?? 'the base service'} was not found`
+        ? `The extends key is removed, because ${reference?.service ?? 'the base service'} was not found`
         : `The settings inherited from ${reference?.service ?? ''} are copied into the service`,
     reason: 'Stack files do not support extends.',
     hint: base === null ? `Add the file ${reference?.file ?? ''} to the stack’s files.` : '',
@@ -91,7 +91,7 @@ function resolveService(
   return node
 }
 
-/** Copies a service definition from any of the stack's files, including files that are not merged. */
+/** Copies a service definition from any of the stack's files, even a file that only `extends` refers to. */
 function copyService(stack: AdaptContext, path: string, service: string): YAMLMap | null {
   const file = stack.yaml(path)
   if (file === null) return null
@@ -114,7 +114,7 @@ function parseExtends(
   return service === null ? null : { service, file: file === null ? currentFile : joinPath(folder, file) }
 }
 
-/** The child's values take precedence. Mappings and some lists are merged. */
+/** Copies the settings of `base` into `child`. Mappings and some lists are merged. Otherwise, `child` wins. */
 function inherit(child: YAMLMap, base: YAMLMap): void {
   for (const pair of base.items) {
     const key = keyOf(pair.key)

@@ -94,7 +94,7 @@ describe('extends and include', () => {
       'services:\n  a: {extends: b, image: x}\n  b: {extends: a}\n  c: {extends: {service: gone}, image: y}\n',
     )
     expect(dataOf(adapted).services.a.image).toBe('x')
-    expect(titles(adapted)).toContain('c: extends is removed: gone was not found')
+    expect(titles(adapted)).toContain('c: The extends key is removed, because gone was not found')
   })
 
   it('adapts and merges included files', () => {

@@ -1,4 +1,5 @@
-// How each Compose key is handled when adapting to Swarm. Every removed key is reported to the user.
+// Lists how each Compose key is handled when a file is converted to a stack file. Every removed key is
+// reported to the user.
 
 /**
  * `kept` means that `docker stack deploy` accepts the key as is. `rule` means that a dedicated rule handles
@@ -129,7 +130,7 @@ export const serviceKeySupport: Readonly<Record<string, KeySupport>> = {
     'A task that exceeds its memory limit is killed. Swap has no separate limit.',
   ),
   models: refused(
-    'Swarm does not support models.',
+    'Swarm does not support AI models in stack files.',
     'Run the model as a separate service and pass its address in an environment variable.',
   ),
   network_mode: 'rule',
@@ -158,10 +159,12 @@ export const serviceKeySupport: Readonly<Record<string, KeySupport>> = {
   profiles: 'rule',
   provider: refused('Swarm does not support providers.', 'Run the dependency as a regular service.'),
   pull_policy: dropped(
-    'Each node pulls the image that was resolved at deploy time.',
+    'Swarm has no pull policy. Each node pulls the image version that was resolved at deploy time.',
     'Choose whether to resolve images when deploying.',
   ),
-  pull_refresh_after: dropped('Each node pulls the image that was resolved at deploy time.'),
+  pull_refresh_after: dropped(
+    'Swarm does not refresh images. Each node pulls the image version that was resolved at deploy time.',
+  ),
   read_only: 'kept',
   restart: 'rule',
   runtime: refused(
@@ -206,7 +209,7 @@ export const topLevelKeySupport: Readonly<Record<string, KeySupport>> = {
   secrets: 'rule',
   configs: 'rule',
   models: refused(
-    'Swarm does not support models.',
+    'Swarm does not support AI models in stack files.',
     'Run the model as a separate service and pass its address in an environment variable.',
   ),
 }

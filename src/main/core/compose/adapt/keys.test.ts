@@ -40,7 +40,7 @@ describe('builds', () => {
     const { build, text: image } = adapted.adaptations.find(({ key }) => key === 'build') ?? {}
     expect(build).toMatchObject({ image: 'reg.lab/x:1', context: './web' })
     expect(build?.args).toEqual({ TOKEN: 's3cret', EMPTY: '', V: '2' })
-    // The file itself keeps its variables.
+    // Variables in the adapted file are not interpolated.
     expect(image).toBe('reg.lab/x:${TAG:-1}')
     expect(dataOf(adapted).services.web.image).toBe('reg.lab/x:${TAG:-1}')
   })
@@ -265,7 +265,7 @@ describe('files, secrets and configs', () => {
 })
 
 describe('Docker socket and proxy labels', () => {
-  it('places socket users on managers and moves proxy labels to deploy.labels', () => {
+  it('places services that mount the Docker socket on managers, and moves proxy labels to deploy.labels', () => {
     const { traefik, wiki, other } = dataOf(adapt(corpus('proxy'))).services
     expect(traefik.deploy.placement.constraints).toEqual(['node.role == manager'])
     expect(wiki.labels).toEqual(['com.example.team=ops'])

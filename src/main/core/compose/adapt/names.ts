@@ -22,14 +22,14 @@ export function uniqueName(
 }
 
 /**
- * Returns the host path for a relative bind mount. Uses the absolute path that the user entered, if any.
- * Defaults to a path in /srv.
+ * Returns the path on the nodes that replaces a relative bind mount source. This is `enteredPath` if the user
+ * entered an absolute path, and a path under /srv/STACK otherwise.
  */
 export const pathOnNodes = (stack: string, path: string, enteredPath: string): string =>
   enteredPath.startsWith('/') ? enteredPath : `/srv/${stack}/${path.replace(/^[./~]+/, '')}`
 
 /**
- * This label marks a volume that replaces a project folder. Its value names the folder that is copied into
- * the volume at deploy time.
+ * When a bind mount of a project folder is converted to a volume, the volume gets this label. The value is
+ * the folder to copy into the volume at deploy time.
  */
 export const folderLabel = 'swarmdeck.folder'
