@@ -1,4 +1,5 @@
-// The activity history of all clusters. It is recorded while a cluster is connected, and readable at any time.
+// The activity history of all clusters. It is recorded while a cluster is connected, and readable at any
+// time.
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 import type { MetricsHistory } from '../../../shared/model/metrics.ts'
 import type { Log } from '../../core/deps.ts'
@@ -24,7 +25,7 @@ const CATCH_UP_TIMEOUT_MS = 5_000
 export class Activity {
   readonly #deps: ActivityDeps
   readonly #listeners = new Map<string, Set<(events: readonly SwarmEvent[]) => void>>()
-  /** Connections whose history is up to date. */
+  /** The ids of the connections for which Docker's past events have been imported. */
   readonly #caughtUp = new Set<string>()
 
   constructor(deps: ActivityDeps) {
@@ -64,7 +65,7 @@ export class Activity {
     }
   }
 
-  /** Oldest first. Errors: `store.failed`. */
+  /** Returns the matching events, oldest first. Throws `store.failed` if the database cannot be read. */
   list(connectionId: string, filter: ActivityFilter): SwarmEvent[] {
     const swarmId = this.#deps.swarmOf(connectionId)
     return swarmId === null ? [] : this.#deps.getStore(connectionId).list(swarmId, filter)

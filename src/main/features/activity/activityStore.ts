@@ -8,7 +8,7 @@ import { MAX_EXITS, noExits, type Exit, type Exits } from '../../core/state/heal
 import { withStoreErrors } from '../../core/store/database.ts'
 import { toExitEvent } from './exitEvent.ts'
 
-/** `name` limits the result to one service, node or other object. `since` is in milliseconds. */
+/** `name` limits the result to one service, node or other object. `since` is a Unix time in milliseconds. */
 export interface ActivityFilter {
   readonly name?: string | undefined
   readonly since?: number | undefined
@@ -27,19 +27,13 @@ export interface NewExits {
 
 /** Every function throws `store.failed` if SQLite fails. */
 export interface ActivityStore {
-  /**
-   * Does not overwrite events that another process has written.
-   * @returns the events as stored
-   */
+  /** Returns the events as stored. If another process has already stored an event, it is not overwritten. */
   add(swarmId: string, events: readonly SwarmEvent[]): SwarmEvent[]
-  /**
-   * Consecutive exits of a service are merged into one event.
-   * @returns the updated events
-   */
+  /** Merges consecutive task exits of a service into one event, and returns the new or updated events. */
   addExits(swarmId: string, exits: readonly NewExits[]): SwarmEvent[]
-  /** Oldest first. Includes markers for the periods that were not recorded. */
+  /** Returns the events, oldest first. Each period in which nothing was recorded appears as a "gap" event. */
   list(swarmId: string, filter: ActivityFilter): SwarmEvent[]
-  /** The latest exits of each service, by service id. */
+  /** The most recent task exits of each service, by service id. */
   exitsOf(swarmId: string): Map<string, Exits>
   /** A service's unexpected task exits. Times use this computer's clock. */
   exitsSince(swarmId: string, serviceId: string, since: number): MetricsHistory['exits']
@@ -54,14 +48,14 @@ const EVENT_RETENTION_MS = 400 * DAY_MS
 const MAX_EVENTS = 20_000
 /** Task exits are retained for the longest time range that charts show. */
 const EXIT_RETENTION_MS = 31 * DAY_MS
-/** A hard limit per swarm. */
+/** The maximum number of stored task exits per swarm, regardless of their age. */
 const MAX_EXIT_ROWS = 100_000
 /** A swarm's history is pruned after this many writes. */
 const WRITES_PER_PRUNE = 20_000
 const EXITS_PER_DOWNSAMPLE = 500
 /** Exits that are further apart than this are recorded as separate events. */
 const MAX_SERIES_GAP_MS = 10 * 60_000
-/** Shorter interruptions are not shown as gaps. */
+/** If recording is interrupted for less than this, the history does not show a gap. */
 const MIN_GAP_MS = 60_000
 
 const count = z.object({ restarts: z.number(), atLeast: z.boolean() })
@@ -314,7 +308,9 @@ export function createActivityStore(database: DatabaseSync): ActivityStore {
   }
 }
 
-/** @param since null for the start of the history */
+/**
+ * Creates the event for a period without recording. If `since` is null, it marks the start of the history.
+ */
 function createGapEvent(since: number | null, until: number): SwarmEvent {
   return {
     id: `gap-${until}`,

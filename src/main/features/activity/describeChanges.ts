@@ -10,7 +10,10 @@ import {
   type NetworkNames,
 } from '../services/index.ts'
 
-/** Returns lines such as `image web:1.0 → web:2.0`. `before` is the service's PreviousSpec and `after` its Spec. */
+/**
+ * Returns lines such as `image web:1.0 → web:2.0`. `before` is the service's PreviousSpec and `after` its
+ * Spec.
+ */
 export function describeServiceChanges(before: unknown, after: unknown, networks: NetworkNames): string[] {
   const [previous, current] = [before, after].map((spec) =>
     serviceFields(canonicalizeSpec(recordOf(spec), networks)),
@@ -46,7 +49,7 @@ export function formatImageChange(before: string, after: string): string {
   return previous === current ? `${before} → ${after}` : `${previous} → ${current}`
 }
 
-/** Details that Docker's node events omit, such as `label zone set to b`. */
+/** Lists changes to labels and the Docker version, which Docker's node events do not include. */
 export function describeNodeChanges(before: SwarmNode, after: SwarmNode): string[] {
   const names = new Set([...Object.keys(before.labels), ...Object.keys(after.labels)])
   const labels = [...names].flatMap((name) => {

@@ -4,10 +4,10 @@ import type { Exit } from '../../core/state/health/restarts.ts'
 
 export interface ExitEventContext {
   readonly service: { readonly id: string; readonly name: string }
-  /** In milliseconds, by this computer's clock. */
+  /** The time of the exit on this computer's clock, in milliseconds since 1970. */
   readonly at: number
   readonly node: string | undefined
-  /** The event for the preceding exits, if this exit continues a series. */
+  /** If the service also failed shortly before, this is the existing event into which the exit is merged. */
   readonly series: SwarmEvent | null
 }
 

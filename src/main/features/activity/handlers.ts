@@ -1,4 +1,5 @@
-// Cluster-wide handlers. Statistics and health come from the live cluster state, so they need no extra reads.
+// Handlers for cluster-wide requests. Statistics and health are computed from the cached cluster state, so
+// they cause no requests to Docker.
 import { byName } from '../../../shared/text/naturalSort.ts'
 import type { HandlerContext, Handlers } from '../../../shared/contract/index.ts'
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
@@ -95,7 +96,9 @@ export function clusterHandlers(
   }
 }
 
-/** For a token limited to some stacks, this many recent events are searched. */
+/**
+ * If an API token is limited to certain stacks, this many recent events are read and then filtered by stack.
+ */
 const MAX_SCANNED_EVENTS = 5000
 
 /** Markers for gaps in the recorded history are visible to every caller. */

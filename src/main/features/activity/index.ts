@@ -20,7 +20,7 @@ export function createActivityFeature(
   const activityStore = createActivityStore(store.database)
   let demoStore: ActivityStore | null = null
   const activity = new Activity({
-    // Must not throw for a connection that was just removed.
+    // Searches the list, because a lookup by id would throw if the connection was just removed.
     getStore: (id) =>
       store.connections.list().find((saved) => saved.id === id)?.endpoint.kind === 'demo'
         ? (demoStore ??= createActivityStore(openMemoryDatabase()))

@@ -112,7 +112,7 @@ it('records the changes of an external update without secrets, and skips no-op u
   fake.emit(event('update', { 'image.old': 'web:1.0', 'image.new': 'web:2.0' }))
   fake.emit(event('update', { 'updatestate.new': 'updating' }))
   await eventually(() => expect(listed()).toHaveLength(1))
-  // An internal update by the managers.
+  // Simulate an internal update by the managers, which should not be recorded.
   fake.emit(event('update'))
   fake.emit(event('update', { 'updatestate.new': 'completed' }))
   await eventually(() => expect(listed().at(-1)?.text).toBe('update completed'))
@@ -142,7 +142,7 @@ it('catches up after downtime, from Docker events and from the current state', a
   expect(store.list(swarm.ID, { name: 'old_job', limit: 5 }).at(-1)).toMatchObject({ text: 'removed' })
 })
 
-it("records a task's runtime and OOM kill, and restores the restart count in a new feed", async () => {
+it('records how long a task ran and that it ran out of memory, and restores the restart count after reconnecting', async () => {
   fake.stub('/tasks', { body: [killed] })
   link.connect()
   const exits = (): SwarmEvent[] =>

@@ -1,4 +1,5 @@
-// Records a cluster's activity while connected. After each reconnect, imports the events that Docker still has.
+// Records a cluster's activity while connected. After each reconnect, imports the events that Docker still
+// has.
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { getPath, recordOf, textOf } from '../../../shared/util/json.ts'
@@ -38,9 +39,11 @@ const EVENT_BATCH_MS = 100
 /** Delays recording a task exit, to leave time to detect whether a node restart caused it. */
 const EXIT_SETTLE_MS = 8_000
 const EXIT_CHECK_INTERVAL_MS = 2_000
-/** How often recording progress is saved. After a crash, the time since the last checkpoint counts as a gap. */
+/**
+ * How often recording progress is saved. After a crash, the time since the last checkpoint counts as a gap.
+ */
 const CHECKPOINT_INTERVAL_MS = 30_000
-/** The ids are part of the URL, whose length is limited. */
+/** Service ids are sent in the URL, so they are split into batches to stay within the URL length limit. */
 const IDS_PER_REQUEST = 100
 /** The maximum number of changed services or nodes for which change details are computed. */
 const MAX_DIFFED_OBJECTS = 200
@@ -63,7 +66,7 @@ export function recordCluster({ store, feed, engine, log, containerEnd, notify }
   let batchTimer: NodeJS.Timeout | null = null
   let exitTimer: NodeJS.Timeout | null = null
   let exitsSeen = feed.exitsOf
-  /** The history is complete up to this time. Null while catching up. */
+  /** The history is complete up to this time. Null while Docker's past events are being imported. */
   let watchedUntil: number | null = null
   let work = Promise.resolve()
 
@@ -199,7 +202,8 @@ export function recordCluster({ store, feed, engine, log, containerEnd, notify }
         nodeName: (nodeId) => feed.state.nodes.get(nodeId)?.hostname,
       })
     }
-    // Schedule a check, because the cluster state may not change again for a long time.
+    // Some exits are too recent to record. Check again on a timer, because the next change of the cluster
+    // state, which would also trigger a check, may be a long time away.
     if (hasPending && !signal.aborted)
       exitTimer ??= setTimeout(() => {
         exitTimer = null
@@ -252,7 +256,10 @@ export function recordCluster({ store, feed, engine, log, containerEnd, notify }
     return [...services, ...nodes]
   }
 
-  /** Adds details to update events, since Docker reports only the image and replicas. Drops no-op updates. */
+  /**
+   * Adds the list of changed fields to update events, because Docker only reports changes to the image and
+   * the replica count. Updates that changed nothing are dropped.
+   */
   async function addChangeDetails(
     swarmId: string,
     events: readonly SwarmEvent[],
@@ -262,7 +269,7 @@ export function recordCluster({ store, feed, engine, log, containerEnd, notify }
     const updates = events.filter(
       (event) => isUpdate(event) && event.attributes['updatestate.new'] === undefined,
     )
-    // PreviousSpec reveals only the last of several consecutive updates.
+    // If a service was updated several times, PreviousSpec only shows what the last update changed.
     const last = new Map(updates.map((event) => [event.actorId, event]))
     const raw = await readRawServices([...last.keys()].slice(-MAX_DIFFED_OBJECTS))
     const hasOnlyName = (event: SwarmEvent): boolean =>
@@ -283,7 +290,8 @@ export function recordCluster({ store, feed, engine, log, containerEnd, notify }
       const changes = last.get(event.actorId) === event ? changesOf(raw.get(event.actorId)) : []
       if (!hasOnlyName(event))
         return [withChanges(event, changes.length > 0 ? changes : changesFromAttributes(event))]
-      // Managers also update services internally, such as to assign a network address.
+      // Managers also update services internally, for example to assign a network address. Such an update
+      // shows the same changes as the previous event, so it is skipped.
       const isNewChange = changes.length > 0 && changes.join() !== lastChanges(swarmId, event)
       return isNewChange ? [withChanges(event, changes)] : []
     })
@@ -324,8 +332,8 @@ const shouldRecord = ({ type, action, attributes }: SwarmEvent): boolean =>
 const isStatus = (key: string): boolean => key === 'name' || key.startsWith('updatestate.')
 
 /**
- * Converts the event time to this computer's clock. The id of a remove event omits the time, because each manager
- * reports a different time for it.
+ * Converts the event time to this computer's clock. The id of a remove event omits the time, because each
+ * manager reports a different time for it.
  */
 function toStoredEvent(event: SwarmEvent, clockSkewMs: number): SwarmEvent {
   const id = event.action === 'remove' ? `${event.type}-remove-${event.actorId}` : event.id
@@ -346,7 +354,7 @@ function withChanges(event: SwarmEvent, changes: readonly string[]): SwarmEvent 
   if (changes.length === 0) return event
   const more = changes.length - MAX_CHANGES_IN_TEXT
   const text = `updated: ${changes.slice(0, MAX_CHANGES_IN_TEXT).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
-  // For a pure scale change or a rollback, the event's own text is good enough.
+  // Keep the original text if the event only reports scaling or an update status, such as a rollback.
   const isScaling =
     event.attributes['replicas.new'] !== undefined && changes.every((each) => each.startsWith('replicas '))
   const keepsText = isScaling || event.attributes['updatestate.new'] !== undefined

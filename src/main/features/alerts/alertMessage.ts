@@ -12,7 +12,7 @@ export interface Message {
     Alert,
     'ruleName' | 'severity' | 'text' | 'because' | 'remedy' | 'link' | 'since' | 'endedAt'
   >[]
-  /** The number of alerts, which can exceed the length of `alerts`. */
+  /** The total number of alerts. The `alerts` list is truncated if there are too many. */
   readonly total: number
 }
 
@@ -22,7 +22,10 @@ export interface AlertNotification {
   readonly isReminder?: boolean
 }
 
-/** Discord's limit. Telegram allows 4,096 characters, Mattermost up to 16,383 and Slack 40,000. */
+/**
+ * Discord has the lowest limit on message length. Telegram allows 4,096 characters, Mattermost up to 16,383
+ * and Slack 40,000.
+ */
 export const MAX_TEXT_LENGTH = 2_000
 /** The length limit per alert, in a message that lists several alerts. */
 const MAX_LINE_LENGTH = 300

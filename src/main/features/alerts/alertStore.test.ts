@@ -5,14 +5,14 @@ import { createAlertStore, type AlertStore } from './alertStore.ts'
 const ADD_CONNECTION = "INSERT INTO connections VALUES ('c1', 'prod', 0, '{}', '', 0)"
 const ruleNames = (store: AlertStore) => store.settings().rules.map(({ name }) => name)
 
-it('gives a new installation the current default names, also after a restart', () => {
+it('uses the current default rule names in a new installation, even after a restart', () => {
   const database = openMemoryDatabase()
   createAlertStore(database)
   database.exec(ADD_CONNECTION)
   expect(ruleNames(createAlertStore(database))).toContain('Cluster unreachable')
 })
 
-it('keeps the names of an upgraded installation, whether or not its rules were saved', () => {
+it('keeps the old rule names in an upgraded installation, whether or not the rules were saved', () => {
   const database = openMemoryDatabase()
   database.exec(ADD_CONNECTION)
   const store = createAlertStore(database)

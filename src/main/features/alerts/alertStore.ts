@@ -16,7 +16,10 @@ const settings = z.object({
   rules: z.array(alertRule),
   /** Webhook URLs are secrets and are stored separately. */
   channels: z.array(alertChannel.omit({ usable: true })),
-  /** Ids of the default rules that were already added once, so that a removed rule does not come back. */
+  /**
+   * The ids of all default rules added so far. They are not added again, so a rule that the user deleted
+   * stays deleted.
+   */
   offered: z.array(z.string()).default(FIRST_RELEASE_RULE_IDS),
 })
 export type AlertSettings = Omit<z.infer<typeof settings>, 'offered'>
@@ -59,11 +62,10 @@ export interface AlertStore {
   /** Alerts that were firing at any time after `since`, oldest first. */
   listHistory(connectionId: string, since: string): { readonly key: string; readonly alert: Alert }[]
   /**
-   * Returns one rule's alerts that are newer than `mark`, oldest first. An alert is newer if it has a higher
-   * ID or a later start time.
+   * Returns the alerts of one rule that have a higher ID or a later start time than `cursor`, oldest first.
    */
   listAfter(connectionId: string, ruleId: string, mark: Pick<Alert, 'id' | 'since'>): Alert[]
-  /** Open alerts that are not muted. */
+  /** Counts the firing alerts that are not muted. */
   countOpen(connectionId: string, now: number): number
   /** The highest alert id across all clusters, or 0 if there are no alerts. */
   newestId(): number
@@ -128,8 +130,9 @@ export function createAlertStore(database: DatabaseSync): AlertStore {
       Number(database.prepare(statement).run(...values).lastInsertRowid),
     )
   const alerts = (rows: readonly z.infer<typeof row>[]): Alert[] => rows.map((each) => each.alert)
-  // A new installation saves the default rules. If no rules are saved, the installation must therefore be an
-  // upgrade. Its default rules then keep their old names, because the alert history refers to those names.
+  // Save the default rules if this is a new installation, which has no connections yet. `readSettings` can
+  // then treat missing settings as a sign of an upgraded installation. In that case it gives the default
+  // rules their old names, because the alert history refers to those names.
   write(
     'INSERT OR IGNORE INTO alert_settings (id, document) SELECT 1, ? WHERE NOT EXISTS (SELECT 1 FROM connections)',
     serializeSettings({ rules: defaultAlertRules, channels: [] }),

@@ -83,7 +83,7 @@ const setNodesDown = (...down: string[]): void => {
 }
 const add = (draft: Parameters<typeof channelDraft.parse>[0]): Promise<AlertChannel> =>
   alerts.addChannel(channelDraft.parse(draft))
-/** Alerts that fire together are sent once no more have fired for this long. */
+/** A group of alerts is sent after this much time has passed without a new alert. */
 const GROUP_WAIT_MS = 10_000
 const alertStates = (): [string, boolean][] =>
   alertStore.listRecent('a').map(({ text, endedAt }) => [text, endedAt !== null])
@@ -116,7 +116,8 @@ it('fires after the waiting time, keeps firing while a problem flaps, and resolv
 function startPolling(): void {
   vi.useFakeTimers()
   const wake = new WakeDetector(() => true, log)
-  // Stop the timer that detects wake from sleep. After the simulated sleep, the alert timer then fires first.
+  // Stop the timer that detects wake from sleep, so that the alert timer runs first after the simulated
+  // sleep.
   wake.close()
   const stop = alerts.start(() => true, wake)
   onTestFinished(() => {
@@ -136,7 +137,7 @@ it('does not count time asleep toward the waiting time', () => {
   expect(alertStates()).toEqual([['w1 is down', false]])
 })
 
-it('gives one notice instead of alerts while offline, and restarts the waiting time afterward', async () => {
+it('shows one offline notification instead of alerts, and restarts the waiting time when back online', async () => {
   startPolling()
   const error = { code: 'link.lost', message: 'No answer.', hint: '', retryable: true } as const
   const link = {
@@ -166,7 +167,7 @@ it('gives one notice instead of alerts while offline, and restarts the waiting t
   expect(alertStates()).toEqual([['prod is unreachable', false]])
 })
 
-it('notifies the desktop once of a problem of Swarmdeck itself, and lists it with every cluster', async () => {
+it('sends one desktop notification for a problem with Swarmdeck itself, and lists the alert in every cluster', async () => {
   const down = { severity: 'critical', text: 'server is unreachable', because: null, remedy: null } as const
   const checks: Record<'host' | 'heartbeat' | 'downtime', SelfCheck> = {
     host: down,
@@ -214,8 +215,8 @@ it('previews how often a rule would have fired, from past alerts and from record
   const { rules } = alertStore.settings()
   const node = rules.find(({ id }) => id === 'node')!
   const cpu = rules.find(({ id }) => id === 'cpu')!
-  // These hourly values have two periods above 90%. The second period includes a missing sample and lasts over
-  // two hours.
+  // These hourly values have two periods above 90%. The second period includes a missing sample and lasts
+  // over two hours.
   const values = [10, 95, 10, null, 95, null, 95, 20]
   const past = async () => ({
     times: values.map((_, HOUR_MS) => HOUR_MS * 60 * MINUTE_MS),
@@ -331,7 +332,8 @@ it('sends one webhook message for an outage and one for its resolution, and keep
   clusters = [cluster('a', 'prod', { nodes: nodes(['w1']), services: short(2) })]
   alerts.evaluate(startTime)
   alerts.evaluate(startTime + MINUTE_MS)
-  // The rule for missing replicas normally waits five minutes, but fires early because the replicas' node is down.
+  // The rule for missing replicas normally waits five minutes, but fires early because the replicas' node is
+  // down.
   alerts.evaluate(startTime + MINUTE_MS + GROUP_WAIT_MS)
   await poll(() => accepted).toHaveLength(1)
   expect(accepted[0]).toMatchObject({
@@ -446,7 +448,7 @@ it('subscribes a new channel to all or selected rules, and keeps its subscriptio
   expect(accepted).toMatchObject([{ state: 'test' }])
 })
 
-it('reports a webhook URL that was lost in a restart before any other alert fires', async () => {
+it('reports a webhook URL that was lost in a restart, without waiting for a delivery to fail', async () => {
   const { id } = await add({ kind: 'webhook', name: '#ops', target: 'http://127.0.0.1:9/x' })
   store.secrets.forget(`alertChannel:${id}`, 0)
   setNodesDown()

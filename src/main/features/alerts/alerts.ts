@@ -1,4 +1,5 @@
-// Evaluates the alert rules for all open clusters and sends notifications. Only one process does this at a time.
+// Evaluates the alert rules for all open clusters and sends notifications. If several Swarmdeck processes
+// share the database, only one of them does this at a time.
 import { randomUUID } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
 import type {
@@ -37,18 +38,24 @@ export interface AlertsDeps {
     ClusterSnapshot & {
       readonly id: string
       readonly demo: boolean
-      /** True if this computer is offline. The cluster's alerts then neither fire nor resolve, and nothing is sent. */
+      /**
+       * True if this computer is offline. The cluster's alerts then neither fire nor resolve, and nothing is
+       * sent.
+       */
       readonly isOffline?: boolean
     }
   >
-  /** Returns the results of Swarmdeck's own health checks. */
+  /** Returns the results of the checks on Swarmdeck itself, such as whether its heartbeat is failing. */
   readonly self?: () => { readonly checks: SelfChecks; readonly isOffline: boolean }
   readonly log: Log
   readonly fetch?: typeof fetch
 }
 
 const POLL_INTERVAL_MS = 5_000
-/** Delay between the end of a problem and the resolution of its alert. Prevents flapping while tasks are replaced. */
+/**
+ * An alert resolves only after its problem has been gone for this long. Otherwise the alert would fire and
+ * resolve repeatedly while Docker replaces tasks.
+ */
 const RESOLVE_DELAY_MS = 60_000
 const HOUR_MS = 3_600_000
 /** Delays the offline notification, because Wi-Fi takes a few seconds to reconnect after sleep. */
@@ -75,7 +82,7 @@ export class Alerts {
     this.#notifier = new Notifier(deps)
   }
 
-  /** @throws AppError `connection.notConnected` */
+  /** Throws `connection.notConnected` if the cluster is not open. */
   cluster(id: string): ReturnType<AlertsDeps['clusters']>[number] {
     const cluster = this.#deps.clusters().find((each) => each.id === id)
     if (cluster === undefined) throw new AppError('connection.notConnected', 'This cluster is not connected.')
@@ -123,7 +130,10 @@ export class Alerts {
     yield* pollChanges(() => this.#deps.alertStore.listRecent(connectionId), 2_000, signal)
   }
 
-  /** Desktop notifications. Alerts of one cluster that fire or resolve together share a notification. */
+  /**
+   * Yields desktop notifications. If several alerts in a cluster change together, they share one
+   * notification.
+   */
   async *watchNotifications(
     signal: AbortSignal,
   ): AsyncGenerator<{ connectionId: string | null; title: string; body: string }> {
@@ -162,7 +172,7 @@ export class Alerts {
         const ended = all.filter(({ alert }) => alert.endedAt !== null && alert.endedAt <= until)
         const firing = all.filter((each) => !ended.includes(each))
         const name = clusterNames.get(id) ?? ''
-        // Send resolutions first, so that "resolved" is never the last notification about a problem that has recurred.
+        // Send "resolved" before "firing". If a problem has come back, the user then sees "firing" last.
         if (ended.length > 0) yield { connectionId, ...buildDesktopNotification('resolved', ended, name) }
         if (firing.length > 0) yield { connectionId, ...buildDesktopNotification('firing', firing, name) }
       }
@@ -194,7 +204,7 @@ export class Alerts {
     return { ...channel, usable: true }
   }
 
-  /** @throws AppError `engine.notFound` */
+  /** Throws `engine.notFound` if the channel does not exist. */
   async changeChannel(
     id: string,
     { kind, name, target, page, rules: ruleIds }: ChannelChange,
@@ -228,14 +238,14 @@ export class Alerts {
     }))
   }
 
-  /** @throws AppError `alert.undelivered` */
+  /** Sends a test message to a channel. Throws `alert.undelivered` if the delivery fails. */
   test(id: string): Promise<string> {
     return this.#notifier.test(id)
   }
 
   /**
-   * Resets the timers that delay the firing and resolving of alerts. Called after a gap in monitoring. Without
-   * `clusterId`, it applies to all clusters.
+   * Restarts the delays before alerts fire or resolve, so that time spent asleep or offline does not count.
+   * If `clusterId` is omitted, this applies to all clusters.
    */
   #restartWaiting(clusterId?: string): void {
     for (const times of [this.#pendingSince, this.#clearedSince])
@@ -269,8 +279,8 @@ export class Alerts {
     })
     const isNodeLost = pending.some(({ isDue, finding }) => isDue && isIn(NODE_LOSS_FINDINGS, finding))
     for (const { key, details, finding, isDue } of pending) {
-      // If a node failure caused a service problem, fire the service alert together with the node alert. Do not
-      // wait for the usual delay.
+      // If a node failure caused a service problem, fire the service alert together with the node alert. Do
+      // not wait for the usual delay.
       if (!isDue && !(isNodeLost && isIn(DEPENDENT_FINDINGS, finding))) continue
       this.#pendingSince.delete(scopedKey(key))
       alertStore.create(cluster.id, key, details, now)
@@ -283,16 +293,19 @@ export class Alerts {
     for (const [key, { alert }] of firingAlerts) {
       if (activeKeys.has(key)) continue
       const rule = ruleOf(rules, key)
-      // An alert whose rule was disabled or removed resolves immediately, without a notification.
+      // The waits below apply only to enabled rules. If the rule was disabled or removed, its alert resolves
+      // immediately and no notification is sent.
       if (rule?.on && isUnknown(key)) continue
       const clearedAt = this.#clearedSince.get(scopedKey(key)) ?? now
       this.#clearedSince.set(scopedKey(key), clearedAt)
       if (rule?.on && now - clearedAt < RESOLVE_DELAY_MS) continue
       this.#clearedSince.delete(scopedKey(key))
-      // A failure that expired without being fixed must not be announced as resolved.
+      // An alert about a failed operation expires after a day, even if nothing was fixed. A "resolved"
+      // notification would be misleading in that case.
       const isExpired =
         rule?.when.kind === 'failed' && now - Date.parse(alert.since) >= FAILURE_ALERT_DURATION_MS - HOUR_MS
-      // Swarmdeck reports its own downtime only afterward, so that alert needs no "resolved" notification.
+      // A downtime alert fires when Swarmdeck is already running again, so no "resolved" notification is
+      // needed.
       const isDowntime = rule?.when.kind === 'self' && rule.when.what === 'downtime'
       alertStore.resolve(alert.id, now, rule?.on === true && !isMuted(alert) && !isExpired && !isDowntime)
     }
@@ -307,10 +320,7 @@ export class Alerts {
     return { cluster, firing: unmuted, resolved: ended }
   }
 
-  /**
-   * Reports an alert for each notification channel to which delivery fails. These alerts are shown only in
-   * Swarmdeck.
-   */
+  /** Raises an alert for each failing notification channel. These alerts are not sent to any channel. */
   #findDeliveryFailures(clusterId: string): Observation[] {
     const ruleName = 'Alerts not delivered'
     const toObservation = (
@@ -352,7 +362,7 @@ export class Alerts {
 }
 
 const NODE_LOSS_FINDINGS = ['quorumLost', 'nodeDown', 'managerUnreachable'] as const
-/** Service findings that the loss of a node can cause. */
+/** Service problems that can be a side effect of a node failure. */
 const DEPENDENT_FINDINGS = ['serviceDown', 'serviceDegraded', 'crashLooping'] as const
 const isIn = (kinds: readonly Observation['finding'][], kind: Observation['finding']): boolean =>
   kind !== undefined && kinds.includes(kind)
@@ -361,7 +371,9 @@ const isIn = (kinds: readonly Observation['finding'][], kind: Observation['findi
 const displayTarget = (kind: AlertChannel['kind'], target: string): string =>
   kind === 'webhook' ? new URL(target).host : target
 
-/** @param ruleIds the rules that notify the channel, or null for all rules */
+/**
+ * Adds the channel to the rules in `ruleIds` and removes it from all other rules. Null selects every rule.
+ */
 const subscribeChannel = (
   rules: readonly AlertRule[],
   channelId: string,

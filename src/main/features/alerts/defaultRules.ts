@@ -1,5 +1,6 @@
-// The default alert rules. Swarmdeck must still recognize the rule names from earlier releases, because
-// names are stored and sent to webhooks. They are also compared when a cluster moves to the always-on host.
+// The default alert rules. Some rules had different names in earlier releases. The old names are still
+// needed, because rule names are stored, sent to webhooks, and compared when rules are copied to the
+// always-on host.
 import type { AlertRule } from '../../../shared/model/alert.ts'
 
 const rule = (id: string, name: string, when: AlertRule['when'], minutes: number, on = true): AlertRule => ({
@@ -49,7 +50,9 @@ export const defaultAlertRules: AlertRule[] = [
   rule('downtime', 'Swarmdeck was down', { kind: 'self', what: 'downtime' }, 0),
 ]
 
-/** The default value of `offered`, for settings that were saved before that field existed. */
+/**
+ * The default rules of the first release, whose saved settings did not yet record which rules had been added.
+ */
 export const FIRST_RELEASE_RULE_IDS = defaultAlertRules.slice(0, 13).map(({ id }) => id)
 
 /** The default names in earlier releases, by rule id. */

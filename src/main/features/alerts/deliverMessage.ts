@@ -26,9 +26,10 @@ export function splitCredentials(address: string): {
 }
 
 /**
- * Slack, Mattermost and Rocket.Chat display `text`, and Discord displays `content`.
- * @returns the response status and body
- * @throws AppError `alert.undelivered`. The error omits the webhook URL, which is a secret. If the server
+ * Posts the message to a webhook, and returns the response status and body. The text is sent in two fields,
+ * because Slack, Mattermost and Rocket.Chat read `text`, while Discord reads `content`.
+ *
+ * Throws `alert.undelivered` on failure. The error omits the webhook URL, which is a secret. If the server
  * sent a Retry-After header, `details.waitMs` holds the delay.
  */
 export async function callWebhook(address: string, message: Message, fetchUrl = fetch): Promise<string> {
@@ -65,7 +66,7 @@ export async function callWebhook(address: string, message: Message, fetchUrl = 
   )
 }
 
-/** Names and errors can contain any text, and must not trigger a mention such as @everyone. */
+/** Disables chat mentions such as @everyone, which could appear in a service name or an error message. */
 const withoutMentions = (text: string): string =>
   text.replaceAll(/@(?=(?:all|channel|here|everyone)\b)/gi, '@\u200b').replaceAll('<!', '<\u200b!')
 
@@ -78,9 +79,8 @@ function parseRetryAfter(retryAfter: string | null): number | null {
 }
 
 /**
- * Runs the command in a shell and returns its output. The message is passed in environment variables to prevent
- * shell injection.
- * @throws AppError `alert.undelivered`
+ * Runs the command in a shell and returns its output. The message is passed in environment variables to
+ * prevent shell injection. Throws `alert.undelivered` if the command fails or times out.
  */
 export async function runCommand(command: string, { cluster, state, text, url }: Message): Promise<string> {
   const env = {

@@ -15,7 +15,7 @@ export interface Observation {
   /** Identifies the problem, even if its text changes. */
   readonly key: string
   readonly details: AlertDetails
-  /** Undefined if the observation does not come from a health finding. */
+  /** The kind of cluster health problem, such as `nodeDown`. Only set for rules that watch cluster health. */
   readonly finding?: Finding
 }
 type Finding = ClusterHealth['reasons'][number]['kind']
@@ -84,8 +84,8 @@ export function evaluateRules(
 }
 
 /**
- * The result of a check on Swarmdeck itself. Null means that the check found no problem. Each subject gets a
- * separate alert.
+ * The result of a check on Swarmdeck itself, or null if there is no problem. Results with different `subject`
+ * values raise separate alerts.
  */
 export type SelfCheck =
   | (Pick<AlertDetails, 'severity' | 'text' | 'because' | 'remedy'> & { readonly subject?: string })
@@ -93,7 +93,9 @@ export type SelfCheck =
   | null
 export type SelfChecks = Readonly<Record<Condition<'self'>['what'], SelfCheck>>
 
-/** @param isOffline if true, checks that need the network are treated as unknown */
+/**
+ * Evaluates the rules that monitor Swarmdeck itself. While offline, checks that need the network are skipped.
+ */
 export function evaluateSelfRules(
   rules: readonly AlertRule[],
   checks: SelfChecks,
@@ -144,7 +146,7 @@ const observeFindings = (
     }))
 
 /**
- * Maps related health findings to `nodeDown`, so that one outage raises one alert. Docker reports a failing
+ * Maps related node problems to `nodeDown`, so that one outage raises one alert. Docker reports a failing
  * manager first as unreachable and then as down. During recovery, the order is reversed. A node that left
  * the swarm also appears as down at first.
  */
@@ -191,7 +193,7 @@ function getRemedy({ stack, isBackup, rule, remedy }: Failure): Pick<AlertDetail
   return { remedy: remedy ?? 'See the Activity page for details.', link: null }
 }
 
-/** Capitalizes the text of a finding, unless it starts with a name. */
+/** Capitalizes the text, unless it starts with the name of the affected node or service. */
 const asSentence = (text: string, link: AlertDetails['link']): string =>
   link !== null && text.startsWith(link.name) ? text : text.charAt(0).toUpperCase() + text.slice(1)
 
@@ -251,7 +253,7 @@ export function createUsageLookup(
   return (id, metric) => {
     if (nodes.has(id)) {
       const node = byNode.get(id)
-      // The last metrics of a lost node are stale.
+      // Ignore the metrics of a node that is down, because they are out of date.
       if (node === undefined || !isFresh(node.at) || nodes.get(id)?.state !== 'ready') return null
       if (metric === 'cpu') return node.cpuPercent
       return metric === 'memory'

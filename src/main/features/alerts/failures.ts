@@ -1,5 +1,5 @@
-// Finds operations that failed and have not succeeded since. This raises an alert when unattended work, such
-// as an automatic deploy, fails.
+// Finds operations whose most recent attempt failed. They are reported as alerts, so that users notice when
+// unattended work, such as an automatic deploy, fails.
 import { newCommitOf } from '../../../shared/apps/appRecord.ts'
 import type { AlertRule } from '../../../shared/model/alert.ts'
 import type { App, AppCommits } from '../../../shared/model/app.ts'
@@ -21,16 +21,19 @@ export interface Failure {
   readonly remedy?: string
   /** The automation rule that failed. */
   readonly rule?: { readonly id: string; readonly name: string }
-  /** The affected resources. A stack-scoped token sees the alert only if it has access to them. */
+  /**
+   * The affected resources. An API token that is limited to certain stacks sees the alert only if it can
+   * access them.
+   */
   readonly concerns?: StackResources
 }
 
-/** Duration of a failure alert if the operation is not retried. */
+/** If a failed operation is never retried, its alert expires after this time. */
 export const FAILURE_ALERT_DURATION_MS = 24 * 3_600_000
 
 /**
- * The user name that automation rules have in the audit log. If an operation with this user fails, the alert
- * is about the rule instead of the operation.
+ * The user name under which automation rules appear in the audit log. Failed operations by this user raise no
+ * alert, because the failed rule already raises one.
  */
 export const RULE_USER = 'a rule'
 
@@ -43,7 +46,7 @@ const DEPLOY_ACTIONS = new Set([
 ])
 
 /**
- * @param entries the latest audit entry of each target whose last operation failed
+ * @param entries the audit log entries of failed operations, with at most one entry per target
  * @param commits the last known state of the apps' repositories
  */
 export function findFailures(
@@ -53,7 +56,7 @@ export function findFailures(
 ): Failure[] {
   const undeployed = apps.flatMap((app): Failure[] => {
     const known = commits.find((each) => each.app === app.name)
-    // A user who deploys manually already sees the error.
+    // Only automatic deploys need an alert, because a user who deploys manually already sees the error.
     if (!app.autoDeploy || known === undefined || known.problem === null || newCommitOf(app, known) === null)
       return []
     const text = `The new commit of ${app.name} is not deployed`

@@ -14,9 +14,8 @@ export const alertsHandlers = (
   confirm: AppDeps['confirm'],
 ): Handlers['alerts'] => {
   /**
-   * A notification channel of the "command" type runs a shell command on this computer, so the user must
-   * confirm it.
-   * @throws AppError `cancelled`
+   * Asks the user to confirm a "command" notification channel, because it runs a shell command on this
+   * computer. Throws `cancelled` if the user declines.
    */
   async function confirmCommand({ kind, target }: Pick<ChannelDraft, 'kind' | 'target'>): Promise<void> {
     if (kind !== 'command' || confirm === undefined) return

@@ -14,14 +14,14 @@ export interface NotifierDeps {
   readonly alertStore: Pick<AlertStore, 'settings' | 'markNotified'>
   readonly secrets: Pick<Secrets, 'get'>
   readonly log: Log
-  /** Uses the system proxy. */
+  /** A `fetch` implementation that uses the system proxy. */
   readonly fetch?: typeof fetch
 }
 
 export interface ClusterAlerts {
   readonly cluster: { readonly id: string; readonly name: string }
   readonly firing: readonly (StoredAlert & { readonly rule: AlertRule })[]
-  /** Resolved alerts whose resolution has not yet reached every channel. */
+  /** Resolved alerts for which at least one channel still needs the "resolved" message. */
   readonly resolved: readonly StoredAlert[]
 }
 interface DueMessage {
@@ -55,7 +55,9 @@ const RESOLVED_GROUP_WAIT_MS = 2 * 60_000
 /** Retried messages are truncated to this length, in case the original was rejected as too long. */
 const RETRY_TEXT_LENGTH = 500
 
-/** Returns true if sending should wait for more alerts. `times` holds the firing times of the pending alerts. */
+/**
+ * Returns true if sending should wait for more alerts. `times` holds the firing times of the pending alerts.
+ */
 export function isStillGrouping(times: readonly number[], now: number): boolean {
   const ages = times.map((time) => Math.abs(now - time))
   return ages.length > 0 && Math.min(...ages) < GROUP_WAIT_MS && Math.max(...ages) < MAX_GROUP_WAIT_MS
@@ -63,7 +65,7 @@ export function isStillGrouping(times: readonly number[], now: number): boolean 
 
 export class Notifier {
   readonly #deps: NotifierDeps
-  /** By channel id. */
+  /** The retry state of each failing or rate-limited channel, by channel id. */
   readonly #backoffs = new Map<string, Backoff>()
   /** Ids of channels with a delivery in progress. */
   readonly #busy = new Set<string>()
@@ -95,7 +97,7 @@ export class Notifier {
     })
   }
 
-  /** @throws AppError `alert.undelivered` */
+  /** Sends a test message. Throws `alert.undelivered` if the delivery fails. */
   async test(channelId: string): Promise<string> {
     const channel = this.#deps.alertStore.settings().channels.find(({ id }) => id === channelId)
     if (channel === undefined) throw new AppError('engine.notFound', 'This channel no longer exists.')
@@ -174,7 +176,7 @@ export const missingAddressError = ({ name }: Pick<Channel, 'name'>): AppError =
     hint: `Edit ${name} on the Alerts page and enter its address again.`,
   })
 
-/** Returns at most one firing and one resolved message. */
+/** Returns the messages that are ready to send: at most one for firing alerts and one for resolved alerts. */
 function findDueMessages(
   { cluster, firing, resolved }: ClusterAlerts,
   channel: Channel,

@@ -91,7 +91,9 @@ async function previewFromMetrics(
   }
 }
 
-/** The value that corresponds to 100%, in the unit of the metric's chart. */
+/**
+ * Returns the CPU, memory or disk capacity of a node or service, in the same unit as its recorded metrics.
+ */
 export function getCapacity(
   { state: { nodes, services }, metrics }: Pick<ClusterSnapshot, 'state' | 'metrics'>,
   of: 'node' | 'service',
@@ -129,7 +131,10 @@ function withPeaks(
   return { times: [...times], percents: percents.map((percent, step) => peaks.get(step) ?? percent) }
 }
 
-/** Counts how often evenly spaced values stayed at or above the threshold for `minutes`. Gaps are ignored. */
+/**
+ * Counts the periods in which the values stayed at or above the threshold for at least `minutes`. The samples
+ * must be evenly spaced. Missing samples are ignored.
+ */
 export function countFirings(
   times: readonly number[],
   values: readonly (number | null)[],
@@ -166,7 +171,7 @@ function previewFromAlerts(
   const unreachableRuleIds = new Set(
     store.settings().rules.flatMap((each) => (each.when.kind === 'away' ? each.id : [])),
   )
-  /** When the last counted alert of each subject ended. */
+  /** The end time of the last alert that was counted for each problem. */
   const lastEnd = new Map<string, number>()
   const count = { day: 0, week: 0 }
   for (const { key, alert } of store.listHistory(
@@ -184,7 +189,7 @@ function previewFromAlerts(
     const end = alert.endedAt === null ? now : Date.parse(alert.endedAt)
     const start = Date.parse(alert.since) - (waitMinutes.get(ruleId) ?? 0) * MINUTE_MS
     const subject = subjectParts.join(' ')
-    // Several rules may have reported the same problem.
+    // Count overlapping alerts only once, because several rules may have reported the same problem.
     if (!matches || end - start < rule.minutes * MINUTE_MS || start < (lastEnd.get(subject) ?? 0)) continue
     lastEnd.set(subject, end)
     count.week += 1

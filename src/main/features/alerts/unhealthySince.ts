@@ -1,5 +1,5 @@
-// Determines when a cluster became unhealthy. Uses stored alerts, because the problem may have begun before Swarmdeck started.
-// The alert store is queried once per problem, not for every cluster summary.
+// Determines when a cluster became unhealthy. The time comes from stored alerts, because the problem may have
+// begun before Swarmdeck started. The result is cached, so the database is queried only once per problem.
 import type { LiveSummary } from '../../core/state/health/clusterSummary.ts'
 import type { AlertStore } from './alertStore.ts'
 
@@ -21,8 +21,8 @@ export function trackUnhealthySince(
     }
     const cached = cache.get(connectionId)
     if (cached?.about === about) return cached.since
-    // The kind of health finding keeps changing while a service crashes repeatedly. Match alerts only by the
-    // affected object.
+    // Match alerts by the affected object and ignore the kind of problem, because the kind keeps changing
+    // while a service crashes repeatedly.
     const startTimes = [...store.listFiring(connectionId)].flatMap(([key, { alert }]) => {
       const [, subject, finding] = key.split(' ')
       return subject === about && finding !== undefined ? [alert.since] : []

@@ -18,7 +18,7 @@ import { startGitServer } from '../../../testing/alwaysOn/gitServerFixture.ts'
 import { waitForEnd } from '../../../testing/alwaysOn/hostFixture.ts'
 import { removeService, startService } from '../../../testing/lab/fakeSystemdService.ts'
 
-/** @returns the problems that the steps report */
+/** Moves the cluster to the always-on host, and returns the problems that were reported. */
 async function move(client: Client, connectionId: string): Promise<string[]> {
   const { id } = await client.actions.run({ connectionId, action: { kind: 'alwaysOn.move' } })
   const { steps } = await waitForEnd(client, id)
@@ -114,8 +114,8 @@ secrets: { key: { file: key.txt } }
     await client.apps.saveLogin({ url: server.url, username: 'mia', token: 'git-token-4711' })
     await client.apps.saveLogin({ url: `http://${labNet}.1:9`, username: 'mia', token: 'not used' })
     await client.registries.logIn({ connectionId, server: registry, username: 'mia', password: 'pull-4711' })
-    // The always-on host cannot read a folder on this computer. It also cannot read a Git repository over SSH
-    // without an authorized key.
+    // Two of these sources are unreadable for the always-on host: the local folder, and the SSH repository,
+    // which has not authorized the host's key.
     const bySsh = `ops@${addressOfNode(3)}:wiki.git`
     for (const [stack, url] of Object.entries({ shop: server.url, blog: server.folder, wiki: bySsh })) {
       const { git, ...read } = await client.stacks.readGit({ url: server.url, ref: '', path: '' })

@@ -31,7 +31,9 @@ printf '%s\\n' "$key" >>"$file"
 `
 const SYNC_TIMEOUT_MS = 15_000
 
-/** Converts a backup location for the always-on host, by resolving SSH aliases and dropping local keys. */
+/**
+ * Converts a backup location so that it no longer depends on this computer's SSH aliases and private keys.
+ */
 export async function toRemoteLocation(
   place: BackupLocation,
   secrets: EndpointSecrets,
@@ -42,7 +44,10 @@ export async function toRemoteLocation(
   return { ...place, endpoint: toRemoteEndpoint(place.endpoint, route, secrets) }
 }
 
-/** The always-on host tests the destination before saving it, so its SSH key must already be authorized there. */
+/**
+ * Saves a backup destination on the always-on host, which tests it first. For an SSH destination, the backup
+ * server must therefore already accept the always-on host's key.
+ */
 export async function addDestination(
   { destination: { name, place, encrypted }, remoteName }: DestinationMatch,
   remote: RemoteHost,
@@ -65,11 +70,13 @@ export async function addDestination(
   )
 }
 
-/** This computer's private keys are never copied, because the always-on host has its own key. */
 export const usesKeyAuth = ({ kind }: SshAuth): boolean =>
   kind === 'auto' || kind === 'agent' || kind === 'key'
 
-/** Converts an endpoint for the always-on host, by resolving SSH aliases and dropping local keys. */
+/**
+ * Converts an endpoint for use on the always-on host. SSH aliases are resolved. This computer's private keys
+ * are never copied, because the always-on host logs in with its own key.
+ */
 export function toRemoteEndpoint(
   endpoint: SshEndpoint,
   route: readonly RouteHop[],
@@ -115,7 +122,10 @@ async function trustIfKnownLocally(
   return true
 }
 
-/** Runs `attempt`. If the always-on host rejects an SSH host key that this computer trusts, adds the key and retries. */
+/**
+ * Runs `attempt`. If it fails because of an unknown SSH host key that this computer already trusts, the key
+ * is copied to the always-on host and `attempt` runs again.
+ */
 export async function withHostKeyTrust<T>(
   attempt: () => Promise<T>,
   remote: RemoteHost,
@@ -177,7 +187,7 @@ export async function authorizeHostKey(
   }
   const routeTargets = route.flatMap(({ hop, index }, at) => {
     if (!usesKeyAuth(hop.auth)) return []
-    // Skip hops that come from the SSH config, because the config already defines their jump hosts.
+    // Leave out jump hosts that are defined in the SSH config, because they are added again when connecting.
     const previousHops = route.slice(0, at).filter((each) => each.index <= endpoint.jump.length)
     const jump = index > endpoint.jump.length ? [] : previousHops.map((each) => each.hop)
     const hopSecrets = [index, ...previousHops.map((each) => each.index)].map(

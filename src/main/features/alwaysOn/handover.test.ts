@@ -1,4 +1,5 @@
-// Tests a move between two app instances, interrupting it at every request that changes the host.
+// Tests moving a cluster between two app instances. The move is interrupted at each request that writes data
+// to the always-on host.
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { readRules } from './handover.ts'
@@ -61,7 +62,10 @@ async function setUp() {
     move: async (on = desktop) => waitForEnd(on.client, (await start(on)).id),
     /** Returns the state of the desktop app and of the host. */
     state: (on = desktop) => Promise.all([stateOf(on, connectionId), stateOf(host, remoteId)]),
-    /** Runs `act` once at `point`. For example, `alwaysOn.takeRule after 2` means after the second `takeRule` request. */
+    /**
+     * Runs `act` once at `point`. For example, `alwaysOn.takeRule after 2` means after the second `takeRule`
+     * request.
+     */
     at: (point: string, act: () => unknown) => {
       const counts = new Map<string, number>()
       link.intercept = (method, moment) => {
@@ -77,7 +81,9 @@ async function setUp() {
   }
 }
 
-/** Advances time to the next check of the always-on host, and waits for the operations that the check starts. */
+/**
+ * Advances time to the next check of the always-on host, and waits for the operations that the check starts.
+ */
 async function recover({ client }: Instance): Promise<void> {
   await advance(35)
   for (const { id } of (await firstOf(client.actions.watch())).operations) await waitForEnd(client, id)
@@ -100,7 +106,7 @@ it('treats an alert rule with an earlier default name as unedited', async () => 
 })
 
 describe('alert channels', () => {
-  it('arrive with their secrets and alert rules, once, and stay here too', async () => {
+  it('are copied once with their secrets and alert rules, and also remain on this computer', async () => {
     const { desktop, host, move, state } = await setUp()
     const { alerts, alwaysOn, actions } = desktop.client
     const [disk, node] = ['disk', 'node'].map(async (id) =>
@@ -151,7 +157,7 @@ describe('alert channels', () => {
   })
 })
 
-it('keeps a rule here if its trigger is off on the host, and the heartbeat if the host has one', async () => {
+it('does not move a rule whose trigger is disabled on the host, or overwrite the host’s heartbeat', async () => {
   const { host, move, state } = await setUp()
   const disk = (await host.client.alerts.rules()).rules.find(({ id }) => id === 'disk')!
   await host.client.alerts.saveRule({ ...disk, on: false })
@@ -164,7 +170,7 @@ it('keeps a rule here if its trigger is off on the host, and the heartbeat if th
   expect(await host.client.heartbeat.get()).toMatchObject({ host: 'other.invalid' })
 })
 
-it('removes nothing that the host does not list afterward', async () => {
+it('removes local items only after the host confirms that it has them', async () => {
   const { desktop, host, at, move, state } = await setUp()
   at('heartbeat.set after 1', async () => {
     const [remote] = await host.client.connections.list()
@@ -176,8 +182,8 @@ it('removes nothing that the host does not list afterward', async () => {
 })
 
 describe('an interruption', () => {
-  // A crash and a lost connection use the same recovery code. Most requests are therefore tested with only one
-  // of the two failures.
+  // A crash and a lost connection use the same recovery code. Most requests are therefore tested with only
+  // one of the two failures.
   it.each([
     ['a lost connection', 'connections.test before 1', NOT_MOVED],
     ['a lost connection', 'alerts.saveRule after 1', NOT_MOVED],
@@ -234,7 +240,7 @@ describe('an unresolved move', () => {
     return context
   }
 
-  it('leaves a rule that the user turned on again here, unless the host runs it', async () => {
+  it('keeps a rule that the user re-enabled on this computer, unless the host already runs it', async () => {
     const { desktop, link, start, state } = await interrupt('alwaysOn.takeRule after 1')
     await expect(start()).rejects.toMatchObject({ code: 'engine.conflict' })
     link.error = null
@@ -272,7 +278,8 @@ describe.each([
       how === 'quitting'
         ? desktop.app.close()
         : desktop.client.actions.detach({ operationId: id }).then(() => waitForEnd(desktop.client, id))
-    // Only the handover step keeps waiting for the host's response, so release that response.
+    // Unlike the other steps, the rule transfer cannot be canceled. Let the host respond so that it can
+    // finish.
     if (expected === MOVED) released.resolve()
     await ended
     const current = how === 'quitting' ? await openInstance({ homeDir: desktop.app.home }) : desktop

@@ -1,6 +1,12 @@
-// Hands rules over to the always-on host so that no rule runs twice or gets lost. The steps are: write the journal,
-// disable the rules locally, send them, read them back by id, and remove them locally. After the journal is
-// written, the host may already have the rules, so recovery must query the host before re-enabling them.
+// Transfers automation rules to the always-on host, so that no rule runs twice or gets lost. The steps are:
+//
+// 1. Record the transfer in the operation journal, so that it can be resumed after a crash.
+// 2. Disable the rules on this computer.
+// 3. Send the rules to the host, and read them back to confirm that they arrived.
+// 4. Remove the rules from this computer.
+//
+// After an interruption, the host may already have the rules. Recovery must therefore query the host before
+// it re-enables any rule on this computer.
 import { z } from 'zod'
 import type { Client } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -17,7 +23,7 @@ import { digestUrl } from './moveAlerts.ts'
 export interface RuleTransfer {
   find(id: string): AutomationRule | null
   isRunning(id: string): boolean
-  /** Leaves the next run time unchanged, so a run that is due stays due. */
+  /** Does not reschedule the rule, so a run that was already due is not skipped. */
   setEnabled(id: string, on: boolean): void
   export(id: string): MovedRule | null
   import(moved: MovedRule): void
@@ -43,8 +49,8 @@ const handoverState = z.object({
       /** The id of an identical rule on the always-on host, which is reused instead of creating a copy. */
       twinId: z.string().optional(),
       /**
-       * True if the always-on host had a rule with this ID before the move. Finding the ID on the host then does
-       * not prove that the rule was transferred.
+       * True if the always-on host had a rule with this ID before the move. Finding the ID on the host then
+       * does not prove that the rule was transferred.
        */
       replaces: z.boolean(),
     }),
@@ -75,7 +81,7 @@ export interface HandoverDeps {
   readonly heartbeat: Pick<Heartbeats, 'url' | 'remove'>
 }
 
-/** This timeout is short, because shutdown waits for a running handover. */
+/** This timeout is short, because Swarmdeck cannot quit while a rule transfer is in progress. */
 const REQUEST_TIMEOUT_MS = 15_000
 
 export async function readRules(
@@ -101,8 +107,8 @@ export class Handovers {
   }
 
   /**
-   * Starts transferring the rules. Aborting the requests of `remoteHost` cancels the transfer, but only before
-   * the journal is written.
+   * Starts transferring the rules. The caller can cancel by aborting the requests of `remoteHost`. Once the
+   * transfer is recorded in the journal, it can no longer be canceled.
    */
   async start(
     operationId: string,
@@ -147,9 +153,9 @@ export class Handovers {
   }
 
   /**
-   * Call after each check of the always-on host, while no move is running.
+   * Returns the ids of the clusters whose interrupted rule transfer can be resumed now. Call this after each
+   * check of the always-on host, but not during a move.
    * @param error why the host is unreachable, or null if it responded
-   * @returns the clusters whose handover can be resumed now
    */
   review(error: string | null): string[] {
     const { journal, rules, link } = this.#deps
@@ -158,8 +164,8 @@ export class Handovers {
       if (isForeign) return []
       const isChosen = link.chosen()?.name === state.host
       if (isChosen && error === null) return [connectionId]
-      // Abandon the handover if the user has taken the rules back. That means the always-on host is detached, and
-      // every rule was re-enabled or removed locally.
+      // Give up on the transfer if the user no longer uses this host and has re-enabled or deleted all of the
+      // rules on this computer.
       if (!isChosen && state.rules.every(({ id, wasOn }) => !wasOn || rules.find(id)?.on !== false)) {
         if (state.followsLabels) rules.followLabels(connectionId, true)
         journal.setRecovery(operationId, null)
@@ -172,7 +178,10 @@ export class Handovers {
     })
   }
 
-  /** Describes a cluster's unfinished handover as a sentence without a period. Null if there is none. */
+  /**
+   * Describes a cluster's unfinished rule transfer, or returns null if there is none. The text has no final
+   * period.
+   */
   describe(connectionId: string): string | null {
     const state = this.#all().find((each) => each.connectionId === connectionId)?.state
     if (state === undefined) return null
@@ -245,7 +254,8 @@ export class Handovers {
     const before = await readRemote()
     for (const { id, wasOn, twinId, replaces } of state.rules) {
       const moved = rules.export(id)
-      // Skip a locally enabled rule: either the user re-enabled it, or the process died before disabling it.
+      // Do not send a rule that is still enabled on this computer. Either the user re-enabled it, or
+      // Swarmdeck crashed before it could disable the rule.
       if (moved === null || moved.rule.on || (before.byId.has(id) && !replaces)) continue
       if (rules.isRunning(id))
         rejections.set(id, 'The rule is currently running. Repeat the move when the run has finished.')
@@ -270,7 +280,9 @@ export class Handovers {
     const hasHeartbeat = url !== null && (await client.alwaysOn.urlDigests()).heartbeat === digestUrl(url)
     const problems: string[] = []
     const reportNotMoved = (what: string, key: string): void =>
-      void problems.push(`${what} stays here. ${rejections.get(key) ?? `${host} did not confirm it.`}`)
+      void problems.push(
+        `${what} stays on this computer. ${rejections.get(key) ?? `${host} did not confirm it.`}`,
+      )
     let moved = 0
     for (const { id, wasOn, twinId } of state.rules) {
       const local = rules.find(id)
@@ -303,8 +315,8 @@ const getBehaviorKey = ({ when, actions }: AutomationRule): string =>
   stableStringify([
     when,
     actions.map((action) =>
-      // Ignore `image` if `newest` is set. In that mode, `image` only records the tag that the service had when
-      // the rule was saved.
+      // Ignore `image` if the rule updates to the newest tag. For such a rule, `image` only records the tag
+      // that the service had when the rule was saved.
       action.kind === 'service.image'
         ? { ...action, lastImage: '', except: [], ...(action.newest !== undefined && { image: '' }) }
         : action,

@@ -1,4 +1,5 @@
-// Requests a URL every minute, so that a monitoring service notices when rules stop running. The URL is a secret.
+// Pings an external monitoring service every minute. If the pings stop, that service can warn the user that
+// Swarmdeck is no longer running its rules. The ping URL is a secret.
 import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
@@ -37,7 +38,7 @@ export class Heartbeats {
     this.#core.store.secrets.forgetByPrefix(owners.heartbeat(''))
   }
 
-  /** Call every few seconds, and only in the process that runs the rules. */
+  /** Call this every few seconds. Only the process that runs the automation rules should call it. */
   async sendIfDue(now: number): Promise<void> {
     const id = this.#document.read()?.id
     if (id === undefined || (id === this.#sent.id && Math.abs(now - this.#sent.at) < INTERVAL_MS - 1_000))
@@ -105,7 +106,10 @@ export class Heartbeats {
     }
   }
 
-  /** @returns null if the heartbeat was removed or replaced during the request */
+  /**
+   * Sends a ping and saves the result. Returns null if the heartbeat URL was removed or replaced in the
+   * meantime.
+   */
   async #send(id: string): Promise<Heartbeat | null> {
     const { deps, store, work } = this.#core
     const url = store.secrets.get(owners.heartbeat(id))

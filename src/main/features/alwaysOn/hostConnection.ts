@@ -48,7 +48,7 @@ export class HostConnection {
     })
   }
 
-  /** Errors: `engine.notFound` */
+  /** Returns the configured always-on host. Throws `engine.notFound` if there is none. */
   require(): ConfiguredHost {
     const chosen = this.chosen()
     if (chosen !== null) return chosen
@@ -57,7 +57,10 @@ export class HostConnection {
     })
   }
 
-  /** Retries `task` once if the existing connection turns out to be broken. Errors: see `require` and `connect`. */
+  /**
+   * Runs `task` against the always-on host. If the existing connection turns out to be broken, this
+   * reconnects and retries once. Errors from `require` and `connect` are passed on.
+   */
   async use<T>(task: (remote: RemoteHost) => Promise<T>): Promise<T> {
     for (let isRetry = false; ; isRetry = true) {
       if (this.#isDisposed) throw shuttingDown()
@@ -66,7 +69,8 @@ export class HostConnection {
       const wasOpen = this.#connected !== null
       const secrets = this.#core.store.secrets.forEndpoint(owners.alwaysOn, endpoint)
       const connection = (this.#connected ??= this.connect(endpoint, secrets))
-      // Another caller may have opened the next connection already.
+      // Close only the connection used by this attempt, because another caller may already have opened a new
+      // one.
       const drop = () => (this.#connected === connection ? this.close() : undefined)
       const { remote } = await connection.catch(async (error: unknown) => {
         await drop()
@@ -82,7 +86,7 @@ export class HostConnection {
     }
   }
 
-  /** Errors: `host.otherVersion` */
+  /** Throws `host.otherVersion` if the host runs a different Swarmdeck version than this computer. */
   async requireSameVersion(remote: RemoteHost): Promise<RemoteHost> {
     const { version } = await readStatus(remote)
     const localVersion = this.#core.deps.version
@@ -93,7 +97,7 @@ export class HostConnection {
     )
   }
 
-  /** Errors: `ssh.*`, `host.*`, `port.closed`, `timeout` */
+  /** Throws `ssh.*`, `host.*`, `port.closed` or `timeout` if the connection fails. */
   async connect(endpoint: Endpoint, secrets: EndpointSecrets): Promise<Connected> {
     const host = this.#core.openHost(endpoint, secrets)
     const signal = AbortSignal.timeout(CONNECT_TIMEOUT_MS)
@@ -106,7 +110,7 @@ export class HostConnection {
     }
   }
 
-  /** Saves the host only after it has responded. */
+  /** Connects to a server and saves it as the always-on host. Nothing is saved if the connection fails. */
   async attach(input: Endpoint): Promise<AlwaysOnHost> {
     const { database, secrets } = this.#core.store
     const { endpoint, hops, sudo } = splitEndpoint(input)

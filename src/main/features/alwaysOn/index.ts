@@ -1,4 +1,5 @@
-// Keeps rules running unattended: manages the always-on host, moves clusters to it, and sends the heartbeat.
+// Manages the always-on host, a server that runs Swarmdeck's rules while this computer is off. This feature
+// also moves clusters to that server and sends heartbeat pings.
 import { hostname } from 'node:os'
 import type { Client, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -43,7 +44,7 @@ export function createAlwaysOnFeature(
   { localClient, stacks, savedCredentials, adoptCredentials, journal, rules, run }: AlwaysOnFeatureDeps,
 ) {
   const { deps, store, openHost, wake, work } = core
-  // Set by systemd for the main process of a service.
+  // systemd sets SYSTEMD_EXEC_PID to the id of a service's main process.
   const isService = deps.host === 'browser' && deps.env['SYSTEMD_EXEC_PID'] === String(process.pid)
   const relay = new Relay()
   const hostConnection = new HostConnection(core)
@@ -144,8 +145,8 @@ export function createAlwaysOnFeature(
       stopPolling()
       unsubscribe()
       try {
-        // If Swarmdeck runs as a systemd service, even a clean stop counts as downtime. Swarmdeck cannot distinguish
-        // such a stop from a server shutdown.
+        // If Swarmdeck runs as a systemd service, even a clean stop counts as downtime. Swarmdeck cannot
+        // distinguish such a stop from a server shutdown.
         if (lease.held && !isService) downtime.recordIntendedStop()
       } catch (error) {
         logFailure(error)

@@ -5,7 +5,11 @@ import type { BackupDestination, BackupLocation } from '../../../shared/model/ba
 
 export interface DestinationMatch {
   readonly destination: BackupDestination
-  /** `local` if only this computer can reach the destination, or `missing` if the always-on host does not have it. */
+  /**
+   * - `found`: the always-on host already has this destination.
+   * - `missing`: the destination must be added to the host.
+   * - `local`: only this computer can reach the destination.
+   */
   readonly state: 'found' | 'missing' | 'local'
   /** The destination's name on the always-on host. */
   readonly remoteName: string
@@ -26,15 +30,14 @@ function locationOf(place: BackupLocation): string | null {
   if (place.kind !== 'ssh' || place.endpoint.kind !== 'ssh') return null
   const hops = [...place.endpoint.jump, place.endpoint]
   if (LOOPBACK.test(hops[0]?.host ?? '')) return null
-  // Only a path below the home folder depends on the user.
+  // Include the SSH user only for a path that starts with `~`, because such a path differs for each user.
   const user = place.path.startsWith('~') ? place.endpoint.user : ''
   const route = hops.map(({ host, port }) => [host.toLowerCase(), port])
   return stableStringify([route, user, place.path.replace(/\/+$/, '')])
 }
 
 /**
- * @param local the backup destinations saved on this computer. SSH aliases in their locations are already
- * resolved.
+ * `local` lists this computer's backup destinations. `resolved` is the location with SSH aliases expanded.
  */
 export function matchDestinations(
   local: ReadonlyArray<{ readonly destination: BackupDestination; readonly resolved: BackupLocation }>,

@@ -1,6 +1,6 @@
-// Copies notification webhooks to the always-on host. Also copies the alert rules that are needed by those
-// webhooks or by the moved automation rules. The local copies remain, because this computer still monitors
-// its clusters and the always-on host.
+// Copies notification webhooks to the always-on host. Alert rules are copied too if they notify one of these
+// webhooks or trigger an automation rule that is being moved. Nothing is deleted on this computer, which
+// continues to monitor its clusters and the always-on host.
 import { createHash } from 'node:crypto'
 import type { Client } from '../../../shared/contract/index.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
@@ -119,7 +119,10 @@ export async function planAlerts(
   }
 }
 
-/** @returns the ids of alert rules that trigger automation rules but are not enabled on the always-on host */
+/**
+ * Copies the alert rules and webhooks. Returns the ids of alert rules that are needed as automation triggers
+ * but are disabled on the always-on host.
+ */
 export async function moveAlerts(
   { rules, webhooks, triggerIds }: AlertPlan,
   { client }: RemoteHost,

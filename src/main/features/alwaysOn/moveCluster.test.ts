@@ -150,7 +150,7 @@ describe('moving a cluster', () => {
     expect(host.destinations).toHaveLength(2)
   })
 
-  it('adds a destination under a free name if its name points elsewhere on the host', async () => {
+  it('renames a destination if the host already uses its name for another location', async () => {
     local.destinations.push(s3('backups', 'vault'))
     host.destinations.push(folder('backups'))
     await addRule(local)
@@ -159,7 +159,7 @@ describe('moving a cluster', () => {
     expect(await rulesOf(host)).toMatchObject([{ actions: [{ destination: 'backups-2' }] }])
   })
 
-  it('refuses another swarm at the same address', async () => {
+  it('fails if the same address leads to a different swarm on the host', async () => {
     await addRule(local)
     await expect(move({ ...host.connection, swarmId: 'swarm-b' })).rejects.toMatchObject({
       code: 'input.invalid',
@@ -188,7 +188,7 @@ describe('moving a cluster', () => {
     },
   )
 
-  it('keeps a rule enabled here if the host refuses it', async () => {
+  it('keeps a rule enabled on this computer if the host rejects it', async () => {
     const { id } = await addRule(local)
     await host.client.connections.update({ id: host.connection.id, readOnly: true })
     expect(await move()).toHaveLength(1)
@@ -209,7 +209,7 @@ describe('moving a cluster', () => {
     })
   })
 
-  it('keeps a rule here while it is running', async () => {
+  it('does not move a rule while it is running', async () => {
     const rule = await addRule(local)
     createRuleStore(core.store.database).startRun(rule, { trigger: 'manual', why: '' }, null)
     expect(await move()).toHaveLength(1)
@@ -269,7 +269,7 @@ describe('moving a cluster', () => {
     },
   )
 
-  it('keeps a rule here that a custom alert about the host triggers', async () => {
+  it('does not move a rule that is triggered by a custom alert about the host', async () => {
     const { client, connection } = local
     const builtIn = (await client.alerts.rules()).rules.find(({ id }) => id === 'host')!
     await client.alerts.saveRule({ ...builtIn, id: 'custom', minutes: 30 })

@@ -39,8 +39,9 @@ export interface Move {
 }
 
 /**
- * The last step hands over the rules. Earlier steps only copy data that the host is missing, so they can be
- * interrupted and repeated. Errors: `input.invalid` if the cluster cannot move.
+ * Builds the steps of a move. Only the last step transfers the automation rules. The earlier steps just copy
+ * missing data to the host, so they are safe to interrupt and repeat. Throws `input.invalid` if the cluster
+ * cannot be moved.
  */
 export async function prepareMove(
   connection: Connection,
@@ -68,7 +69,7 @@ export async function prepareMove(
   const keepRulesLocal = (stays: (rule: AutomationState) => boolean): void => {
     rulesToMove = rulesToMove.filter((rule) => !stays(rule))
   }
-  /** @param run returns the problems that do not prevent later steps */
+  /** Creates a step. `run` returns non-fatal problems, which are counted for the final summary. */
   const step = (title: string, run: (remote: RemoteHost, signal: AbortSignal) => Promise<string[]>): Step =>
     moveStep(title, async (signal) => {
       const problems = await run(withDeadline(host, REQUEST_TIMEOUT_MS, signal), signal)
@@ -149,8 +150,10 @@ export async function prepareMove(
       stacksDeployedBy(rule).some((stack) => unmoved.has(stack) || unreadable.has(stack)),
     )
     return [
-      ...[...unmoved].map(([stack, reason]) => `${stack} and its rules stay here. ${reason}`),
-      ...[...unreadable].map(([stack, reason]) => `The rule that deploys ${stack} stays here. ${reason}`),
+      ...[...unmoved].map(([stack, reason]) => `${stack} and its rules stay on this computer. ${reason}`),
+      ...[...unreadable].map(
+        ([stack, reason]) => `The rule that deploys ${stack} stays on this computer. ${reason}`,
+      ),
     ]
   }
 
@@ -158,7 +161,7 @@ export async function prepareMove(
     const disabled = await moveAlerts(planned.alerts, remote)
     const problems = rulesToMove.flatMap(({ name, when }) =>
       when.kind === 'alert' && disabled.has(when.rule)
-        ? `“${name}” stays here, because the alert rule that triggers it is turned off on ${remote.name}.`
+        ? `“${name}” stays on this computer, because the alert rule that triggers it is turned off on ${remote.name}.`
         : [],
     )
     keepRulesLocal(({ when }) => when.kind === 'alert' && disabled.has(when.rule))
@@ -207,8 +210,8 @@ export async function prepareMove(
 }
 
 /**
- * @param run returns the problems that do not prevent later steps
- * @param withProblems the step's final state if `run` returns problems
+ * Creates one step of a move. `run` returns a list of non-fatal problems. If the list is not empty, the step
+ * ends with the state `stateOnProblems`, and the move continues.
  */
 export const moveStep = (
   title: string,

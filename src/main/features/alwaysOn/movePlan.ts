@@ -54,8 +54,8 @@ export async function planMove(
 ): Promise<MovePlan> {
   const { localClient, store, transportDeps } = deps
   const { id, name, endpoint, address } = connection
-  // Match by swarm id, because addresses are not unique. If an id is unknown, fall back to the address. The
-  // move verifies that match later.
+  // Look for the same cluster on the always-on host. Compare swarm ids, because addresses are not unique. If
+  // a swarm id is unknown, compare addresses instead. The move checks the swarm id later.
   const existingConnection =
     remoteConnections.find(({ swarmId }) => swarmId !== undefined && swarmId === connection.swarmId) ??
     remoteConnections.find(
@@ -79,10 +79,10 @@ export async function planMove(
     when.kind === 'self' && when.what === 'host' ? alertId : [],
   )
   const getStayReason = (rule: AutomationState): string | null => {
-    // The access token that owns this rule is no longer valid. Tokens are not copied, so the always-on host
-    // would not know that and would run the rule.
+    // Do not move a rule that belongs to a revoked or expired access token. Tokens are not copied, so the
+    // always-on host would treat the rule as valid and run it.
     if (rule.problem?.code === 'tokenRevoked' || rule.problem?.code === 'tokenExpired')
-      return 'The rule owner’s token is no longer valid. Edit the rule to become its owner, then retry the move.'
+      return 'This rule belongs to an access token that is no longer valid. Edit the rule to become its owner, then retry the move.'
     if (rule.when.kind === 'alert' && hostAlerts.includes(rule.when.rule))
       return 'This rule runs when the host is unreachable, so it cannot run on the host itself.'
     const local = destinationsUsedBy(rule, destinations).find(({ state }) => state === 'local')

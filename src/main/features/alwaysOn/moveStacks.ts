@@ -25,7 +25,10 @@ export interface PlannedStacks {
   readonly swarmId: string
   /** The newest local revision of each stack. */
   readonly newest: ReadonlyMap<string, StoredRevision>
-  /** The Git repository that each stack tracks. After a rollback, the newest revision may name a different repository. */
+  /**
+   * The URL of the Git repository that each stack tracks. It cannot be taken from the newest revision, which
+   * may refer to a different repository after a rollback.
+   */
   readonly repositories: ReadonlyMap<string, string>
   /**
    * The stacks that are outdated on the always-on host. Maps each stack name to the start time of the newest
@@ -37,7 +40,10 @@ export interface PlannedStacks {
   readonly registryLogins: readonly string[]
 }
 
-/** @param rules the cluster's local and remote rules */
+/**
+ * Determines which revisions and credentials to copy. `rules` includes the rules already on the always-on
+ * host.
+ */
 export async function planStacks(
   { id, swarmId = '' }: Connection,
   rules: readonly AutomationState[],
@@ -95,7 +101,10 @@ export async function planStacks(
 const finishedSince = (history: readonly StoredRevision[], since: string): StoredRevision[] =>
   history.filter(({ revision }) => revision.at > since && revision.outcome !== 'running').toReversed()
 
-/** Explains why the always-on host cannot track this stack's branch, and how to fix that. Null if it can. */
+/**
+ * If the always-on host cannot track this stack's Git branch, returns the reason and a fix. Otherwise returns
+ * null.
+ */
 export function findFollowProblem(stack: string, { newest, repositories }: PlannedStacks): string | null {
   const stored = newest.get(stack)
   const url = repositories.get(stack)
@@ -108,8 +117,8 @@ export function findFollowProblem(stack: string, { newest, repositories }: Plann
 }
 
 /**
- * Copies credentials before revisions, because rules on the always-on host may use a revision immediately.
- * Returns errors by stack name.
+ * Copies credentials and stack revisions to the always-on host, and returns errors by stack name. Credentials
+ * are copied first, because a rule on the host may deploy a revision as soon as it arrives.
  */
 export async function moveStacks(
   { swarmId, ahead, gitLogins, registryLogins }: PlannedStacks,
@@ -142,10 +151,10 @@ export async function moveStacks(
   return failed
 }
 
-/** Reserves 4 KB of each frame for the other fields of the RPC call. */
+/** Each batch must fit in one RPC message, with 4 KB left for the message's other fields. */
 const MAX_BATCH_BYTES = MAX_CLIENT_FRAME_LENGTH - 4096
 
-/** Splits revisions into batches, because an oversized frame would close the connection. */
+/** Splits revisions into batches, because the host closes the connection if an RPC message is too large. */
 function splitIntoFrames(all: readonly TransferredRevision[]): TransferredRevision[][] {
   const frames: TransferredRevision[][] = []
   let remainingBytes = 0
@@ -165,7 +174,10 @@ function splitIntoFrames(all: readonly TransferredRevision[]): TransferredRevisi
   return frames
 }
 
-/** Tests whether the host can read a stack's repository. Returns the error and a suggested fix, or null on success. */
+/**
+ * Tests whether the host can read a stack's repository. Returns the error and a suggested fix, or null on
+ * success.
+ */
 export async function checkRepositoryAccess(
   stack: string,
   { repositories }: PlannedStacks,

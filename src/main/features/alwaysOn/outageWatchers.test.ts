@@ -1,5 +1,5 @@
-// Tests the three ways in which a Swarmdeck outage is reported: by the heartbeat, by an attached desktop
-// app, and by Swarmdeck itself at its next start.
+// Tests the three ways in which users learn of a Swarmdeck outage: the heartbeat stops, a connected desktop
+// app raises an alert, or Swarmdeck reports the downtime when it starts again.
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { z } from 'zod'
@@ -26,7 +26,7 @@ const message = z.object({
   alerts: z.array(z.object({ ruleName: z.string(), text: z.string() })),
 })
 
-/** Opens an instance without clusters, because outage alerts must work without any. */
+/** Opens an instance that has no clusters, to verify that outage alerts do not depend on a cluster. */
 async function openWithChannel(deps: Partial<AppDeps> = {}): Promise<Instance> {
   fakePolling()
   const instance = await openInstance({ worksInBackground: true, ...deps })
@@ -43,7 +43,7 @@ const reported = (instance: Instance) =>
 const pings = ({ requests }: Instance): number => requests.filter(({ url }) => url === HEARTBEAT).length
 
 describe('the heartbeat', () => {
-  it('is sent every minute, until any process on the data folder removes it', async () => {
+  it('is sent every minute, and stops when any process that shares the data folder removes it', async () => {
     const instance = await openWithChannel()
     await instance.client.heartbeat.set({ url: HEARTBEAT })
     const other = await openInstance({ homeDir: instance.app.home })
@@ -156,7 +156,7 @@ describe('an attached desktop', () => {
   }
   const sleep = () => vi.setSystemTime(Date.now() + 8 * 3_600_000)
 
-  it('reports a host that stays unreachable, and its return', async () => {
+  it('alerts when the host stays unreachable, and again when it recovers', async () => {
     const { desktop, link, isReachable } = await setUp()
     expect(await isReachable()).toBe(true)
     link.error = down
@@ -173,7 +173,7 @@ describe('an attached desktop', () => {
     expect(reported(desktop)).toEqual([FIRING, 'resolved: Always-on host unreachable'])
   })
 
-  it('lists the alert with every cluster, but not for tokens that are limited to clusters or stacks', async () => {
+  it('lists the alert in every cluster, but hides it from tokens that are limited to certain clusters or stacks', async () => {
     const { desktop, link } = await setUp()
     const { app, client } = desktop
     const endpoint = { kind: 'local', socket: join(app.home, 'none') } as const

@@ -1,5 +1,5 @@
-// Detects two kinds of Swarmdeck outage. One watcher checks whether the always-on host is down now. The
-// other checks at startup whether this instance had downtime.
+// Detects Swarmdeck outages. `HostWatch` checks whether the always-on host is reachable. `DowntimeWatch`
+// checks at startup how long this Swarmdeck instance was not running.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import type { AppErrorData } from '../../../shared/errors.ts'
@@ -30,8 +30,8 @@ export class HostWatch {
   }
 
   /**
-   * Returns the result of the last check of the always-on host. Returns null if no host is configured. After
-   * startup or wake from sleep, also returns null until the first check.
+   * Returns the result of the last check. Returns null if no always-on host is configured, or if it has not
+   * been checked since Swarmdeck started or the computer woke up.
    */
   status(): HostStatus | null {
     return this.#status?.name === this.#link.chosen()?.name ? this.#status : null
@@ -52,7 +52,7 @@ export class HostWatch {
     if (!this.#isLoginRefused()) this.reset()
   }
 
-  /** @returns whether a check was completed */
+  /** Returns false if no check was due, or if `reset` was called during the check. */
   async checkIfDue(now: number): Promise<boolean> {
     const delayMs = this.#isLoginRefused() ? REFUSED_LOGIN_DELAY_MS : CHECK_INTERVAL_MS
     if (this.#pending !== null || Math.abs(now - this.#checkedAt) < delayMs) return false
@@ -92,7 +92,7 @@ export class HostWatch {
 const RECORD_INTERVAL_MS = 15_000
 /** Shorter downtime, such as a restart or an upgrade, does not raise an alert. */
 const MIN_DOWNTIME_MS = 2 * 60_000
-/** How long the downtime alert stays active, which leaves time to retry failed deliveries. */
+/** The downtime alert stays active for this long, so that a failed notification can still be retried. */
 const REPORT_FOR_MS = 10 * 60_000
 
 const uptime = z.object({
@@ -102,14 +102,17 @@ const uptime = z.object({
   lastOutage: z.object({ from: z.number(), to: z.number() }).nullable(),
 })
 
-/** Records uptime to detect downtime at the next start. Use only in the process that runs the rules. */
+/**
+ * Saves a timestamp at regular intervals, so that the next start can calculate how long Swarmdeck was down.
+ * Only the process that runs the automation rules should use this class.
+ */
 export class DowntimeWatch {
   readonly #document
   readonly #isServer: boolean
   readonly #startedAt: number
   #recordedAt: number | null = null
 
-  /** @param isServer false for the desktop app, which is expected to be closed at times */
+  /** Downtime is reported only if `isServer` is true, because closing the desktop app is normal. */
   constructor(database: DatabaseSync, isServer: boolean, startedAt: number) {
     this.#document = storedDocument(database, 'uptime', uptime)
     this.#isServer = isServer

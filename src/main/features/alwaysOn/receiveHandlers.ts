@@ -1,5 +1,5 @@
-// Runs on the always-on host during a move, and stores the received rules, revisions and credentials. Secret
-// values are never written to the audit log.
+// These handlers run on the always-on host. When a cluster is moved there, they store the rules, stack
+// revisions and credentials that the desktop app sends. Secret values are never written to the audit log.
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { pluralize } from '../../core/actions/consequence.ts'

@@ -1,4 +1,5 @@
-// Relays RPC frames between the UI and the always-on host without parsing them. The host validates them itself.
+// Relays RPC frames between the UI and the always-on host without parsing them. The host validates them
+// itself.
 import { randomUUID } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
 import type { RelayMessage } from '../../../shared/model/alwaysOn.ts'
@@ -9,8 +10,8 @@ export class Relay {
   readonly #transports = new Map<string, RpcTransport>()
 
   /**
-   * Yields the connection id, then the host's frames until either side closes. The buffer is bounded, because the
-   * host sends only responses and stream items that the UI has requested through flow control.
+   * Yields an id for use with `send`, then the frames from the host until either side disconnects. The buffer
+   * needs no size limit, because the host only sends data that the UI has requested.
    */
   async *forward(open: () => Promise<RpcTransport>, signal: AbortSignal): AsyncGenerator<RelayMessage> {
     const transport = await open()
@@ -32,7 +33,7 @@ export class Relay {
     }
   }
 
-  /** @throws AppError `rpc.disconnected` */
+  /** Throws `rpc.disconnected` if the connection is closed. */
   send(id: string, frame: string): void {
     const transport = this.#transports.get(id)
     if (transport === undefined)

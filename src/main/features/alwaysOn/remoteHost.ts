@@ -1,4 +1,5 @@
-// Connects through an SSH tunnel to a Swarmdeck service on another server, and provides a typed client for it.
+// Connects through an SSH tunnel to a Swarmdeck service on another server, and provides a typed client for
+// it.
 import { once } from 'node:events'
 import net from 'node:net'
 import { pipeline } from 'node:stream'
@@ -19,21 +20,24 @@ export interface RemoteHost {
   readonly account: string
   /** The account's public SSH key, or null if it has none. */
   readonly key: string | null
-  /** The local, tunneled URL of the host's web UI, including the token. */
+  /** The URL that opens the host's web UI through the SSH tunnel. It includes the access token. */
   readonly uiUrl: string
   readonly client: Client
-  /** Opens an additional connection. Errors: `rpc.disconnected` */
+  /** Opens another RPC connection to the host. Throws `rpc.disconnected` if the host is not responding. */
   openTransport(): Promise<RpcTransport>
   close(): void
 }
 
-/** Whether a request was interrupted, so that its effect on the host is unknown. */
+/** Whether a request was interrupted. In that case, the host may or may not have processed it. */
 export const isInterruption = (error: unknown): boolean =>
   error instanceof AppError && ['rpc.disconnected', 'cancelled'].includes(error.code)
 
 type Methods<Result> = Record<string, Record<string, (input: unknown, options: CallOptions) => Result>>
 
-/** Adds a timeout to each request. Errors: `rpc.disconnected` on timeout, `cancelled` if `signal` aborts. */
+/**
+ * Adds a timeout to each request. A request throws `rpc.disconnected` if it times out, or `cancelled` if
+ * `signal` aborts.
+ */
 export function withDeadline(remote: RemoteHost, timeoutMs: number, signal?: AbortSignal): RemoteHost {
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- names and kinds come from the client's own contract
   const methods = remote.client as unknown as Methods<Promise<unknown> & AsyncIterable<unknown>>
@@ -72,7 +76,10 @@ export function withDeadline(remote: RemoteHost, timeoutMs: number, signal?: Abo
   return { ...remote, client }
 }
 
-/** Reads the files that `swarmdeck service install` creates. A manually written unit uses the same folder. */
+/**
+ * Reads the service's settings from the files that `swarmdeck service install` creates. A manual installation
+ * is expected to use the same paths.
+ */
 const READ_INSTALLATION_SCRIPT = `
 set -- /var/lib/swarmdeck /etc/systemd/system/swarmdeck.service
 [ -s "$1/token" ] || exit 0
@@ -89,7 +96,9 @@ const DEFAULT_PORT = 7780
 const PING_INTERVAL_MS = 15_000
 const CONNECT_TIMEOUT_MS = 20_000
 
-/** Errors: `ssh.*`, `host.*`, and `port.closed` if the service is not running. */
+/**
+ * Throws `port.closed` if the Swarmdeck service is not running. `ssh.*` and `host.*` errors are passed on.
+ */
 export async function connectRemoteHost(host: Host, signal: AbortSignal): Promise<RemoteHost> {
   const shell = await host.shell(signal)
   const output = await shell.runOrThrow(READ_INSTALLATION_SCRIPT, { signal, asRoot: true })
@@ -103,7 +112,10 @@ export async function connectRemoteHost(host: Host, signal: AbortSignal): Promis
   const port = Number(readField('port')) || DEFAULT_PORT
   const connect = async (connectSignal: AbortSignal) => {
     if (host.connect === undefined)
-      throw new AppError('host.noShell', `Ports cannot be reached through ${host.address}.`)
+      throw new AppError(
+        'host.noShell',
+        `The connection to ${host.address} does not support port forwarding.`,
+      )
     return host.connect('127.0.0.1', port, connectSignal)
   }
   try {
@@ -154,9 +166,13 @@ export async function connectRemoteHost(host: Host, signal: AbortSignal): Promis
   } catch (cause) {
     close()
     if (signal.aborted) throw signal.reason
-    throw new AppError('port.closed', `Swarmdeck on ${host.address} does not accept its own token.`, {
-      hint: 'Run on that server: sudo systemctl restart swarmdeck',
-      cause,
-    })
+    throw new AppError(
+      'port.closed',
+      `Swarmdeck on ${host.address} rejected the access token from its token file.`,
+      {
+        hint: 'Run on that server: sudo systemctl restart swarmdeck',
+        cause,
+      },
+    )
   }
 }

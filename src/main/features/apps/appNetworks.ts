@@ -45,7 +45,10 @@ export async function findNetworks(
     const other = allNetworks.find(matches)
     const [message, hint] =
       other === undefined
-        ? [`There is no network ${wanted} in this swarm.`, 'Create it on the Networks page, or leave it out.']
+        ? [
+            `There is no network ${wanted} in this swarm.`,
+            'Create the network on the Networks page, or remove it from the app.',
+          ]
         : other.ingress
           ? [
               `${other.name} only carries traffic for published ports. Services cannot use it to reach each other.`,
@@ -61,7 +64,7 @@ export async function findNetworks(
 }
 
 /**
- * Attaches the service to exactly these networks, plus Traefik's network.
+ * Attaches the service to the requested networks and detaches it from all others, except Traefik's network.
  * @param proxyNetwork the name of Traefik's network, or null if Traefik does not route to the service
  */
 export function withNetworks(
@@ -82,7 +85,6 @@ export function withNetworks(
     : withAttachments(spec, [...retainedNetworks, ...added.map(({ id }) => ({ Target: id }))])
 }
 
-/** @param network the network ID */
 export function attachNetwork(spec: RawSpec, network: string): RawSpec {
   const current = attachmentsOf(spec)
   return current.some(({ Target }) => Target === network)
@@ -90,14 +92,13 @@ export function attachNetwork(spec: RawSpec, network: string): RawSpec {
     : withAttachments(spec, [...current, { Target: network }])
 }
 
-/** @param network the network ID */
 export const detachNetwork = (spec: RawSpec, network: string): RawSpec =>
   withAttachments(
     spec,
     attachmentsOf(spec).filter(({ Target }) => Target !== network),
   )
 
-/** Removes network aliases, which must resolve only to the app's main service. */
+/** Removes the network aliases, so that they keep resolving only to the app's main service. */
 export const withoutAliases = (template: RawSpec['TaskTemplate']): RawSpec['TaskTemplate'] => ({
   ...template,
   Networks: attachmentsOf({ TaskTemplate: template }).map(({ Target }) => ({ Target })),
@@ -117,7 +118,7 @@ export const describeJoinedNetworks = (app: string, networks: readonly NetworkRe
     ? []
     : [consequence('ok', `${app} joins ${formatList(networks.map(({ name }) => name))}.`)]
 
-/** @param networks all networks in the swarm */
+/** Lists the networks that the app joins or leaves. `networks` is used to look up their names. */
 export function describeNetworkChanges(
   app: string,
   before: RawSpec,

@@ -30,8 +30,9 @@ import { localImageName } from './distributeImage.ts'
 export type DeployApp = ActionOf<'app.deploy'>
 
 /**
- * The label on nodes that have this version's image. Tasks start only on those nodes. Each version has its own
- * label, because changing the value of a shared label would stop running tasks.
+ * Returns the key of the node label that marks which nodes have a version's image. A placement constraint
+ * limits the app's tasks to those nodes. The commit is part of the key, because changing the value of a
+ * single label would make Docker stop the tasks of the previous version.
  */
 export const versionLabelKey = (app: string, commit: string): string => `${imageLabelPrefix}${app}.${commit}`
 const versionConstraint = (app: string, commit: string): string =>
@@ -50,7 +51,7 @@ export interface SecretReference {
   readonly name: string
 }
 
-/** The swarm resources that the action refers to. */
+/** The swarm resources that an app uses, looked up before a deploy or a settings change. */
 export interface AppResources {
   /** Null if the app has no domain. */
   readonly proxy: Proxy | null
@@ -72,9 +73,9 @@ export interface AppResources {
 /** Settings shared by `app.deploy` and `app.settings`. Omitted fields stay unchanged. */
 export type Settings = Pick<ActionOf<'app.settings'>, 'app' | 'env' | 'address' | 'memoryLimit'> &
   Pick<DeployApp, 'domain'> & {
-    /** `user:hash` for a newly entered password, or empty if none was entered. */
+    /** The basic auth credentials as `user:hash`. Empty if the user did not enter a new password. */
     readonly login: string
-    /** Extra service labels. They are applied before the Traefik route is generated, because they affect it. */
+    /** Extra service labels. They are applied first, because the generated Traefik labels depend on them. */
     readonly labels?: Readonly<Record<string, string>>
   }
 
@@ -207,7 +208,7 @@ const resourcesSchema = z
   .looseObject({ Limits: z.looseObject({}).nullish() })
   .nullish()
   .transform((found) => found ?? {})
-/** @param bytes 0 removes the limit */
+/** A value of 0 removes the limit. */
 function withMemoryLimit(spec: RawSpec, bytes: number): RawSpec {
   const { Limits, ...others } = resourcesSchema.parse(spec.TaskTemplate['Resources'])
   const { MemoryBytes: _, ...limits } = { MemoryBytes: 0, ...Limits }
@@ -287,8 +288,8 @@ const publishedPortsSchema = z.looseObject({
 })
 
 /**
- * Writes the published ports that Docker assigned into the spec. Otherwise Docker would assign new ones when a
- * target port changes, and the app's address would change.
+ * Writes the published ports that Docker assigned into the spec. Otherwise Docker would assign new ones when
+ * a target port changes, and the app's address would change.
  */
 export function withAssignedPorts({ Spec: spec, Endpoint: endpoint }: RawService): RawSpec {
   const { Ports: assigned } = publishedPortsSchema.catch({}).parse(endpoint)
@@ -308,8 +309,8 @@ interface AddressOptions extends Route, Pick<AppResources, 'proxy' | 'network' |
 }
 
 /**
- * Adds Traefik routes for the app's domains. An app without a domain gets a published port on every node instead.
- * Custom Traefik labels are preserved.
+ * Adds Traefik routes for the app's domains. An app without a domain gets a published port on every node
+ * instead. Custom Traefik labels are preserved.
  */
 export function withAddress(
   spec: RawSpec,
@@ -341,8 +342,8 @@ export const labelsOf = (spec: RawSpec): Record<string, string> =>
   z.record(z.string(), z.string()).catch({}).parse(spec['Labels'])
 
 /**
- * Whether updates start the new task first. This is not possible with a port in host mode, because the
- * new task cannot bind the port until the old task has stopped.
+ * Whether an update starts the new task before it stops the old task. This is impossible if a port is
+ * published in host mode, because both tasks cannot bind the same port.
  */
 export const startsFirst = (spec: RawSpec): boolean =>
   updateOrder.parse(spec['UpdateConfig']).Order === 'start-first' &&
@@ -353,7 +354,7 @@ const updateOrder = z
   .nullish()
   .transform((found) => found ?? {})
 
-/** Falls back to stop-first if the published ports rule out start-first. */
+/** Changes the update order from start-first to stop-first if the service publishes a port in host mode. */
 export const withValidUpdateOrder = (spec: RawSpec): RawSpec => {
   const config = updateOrder.parse(spec['UpdateConfig'])
   return config.Order !== 'start-first' || startsFirst(spec)
@@ -374,7 +375,7 @@ export function withVersion(
 ): RawSpec {
   const { TaskTemplate: template } = spec
   const others = (template.Placement?.Constraints ?? []).filter((each) => !isVersionConstraint(app, each))
-  // An image in a registry can be pulled by any node.
+  // An image in a registry needs no placement constraint, because any node can pull it.
   const versionConstraints = image.startsWith(localImageName(app)) ? [versionConstraint(app, commit)] : []
   return {
     ...withValidUpdateOrder(spec),

@@ -19,6 +19,6 @@ export interface AppTools extends ImageTools, StackActionTools {
   readonly repositories: Repositories
   /** Caches a build context and returns an ID for retrieving it. */
   cacheContext(context: BuildContext): string
-  /** Whether an operation on a service of this name is running in this process. */
+  /** Whether this process is currently running an operation on the named service. */
   isChanging(name: string): boolean
 }

@@ -1,4 +1,5 @@
-// Builds an app of each type with the language's own tools, and requests its page.
+// Builds a sample app for each supported language with the real toolchain, and checks that it serves its
+// page.
 import { execFileSync, spawnSync } from 'node:child_process'
 import { realpathSync } from 'node:fs'
 import { dirname } from 'node:path'
@@ -19,8 +20,8 @@ function findProgramFolder(program: string): string {
 }
 
 /**
- * `tar` arguments that copy a toolchain from this computer if Debian has no package for it. An app type is
- * skipped if its toolchain is not available.
+ * Debian has no packages for these toolchains, so they are copied from this computer. Each function returns
+ * the arguments for `tar`. A test is skipped if its toolchain is not installed.
  */
 const toolchains: Readonly<Record<string, () => string>> = {
   rustc: () =>
@@ -31,7 +32,7 @@ const toolchains: Readonly<Record<string, () => string>> = {
 const withDotnet = (lines: string): string =>
   `${lines}\nENV PATH=/dotnet:$PATH DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_CLI_WORKLOAD_UPDATE_NOTIFY_DISABLE=1 DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1`
 
-/** Substitutes for Docker Hub images, built from Debian packages and extra Dockerfile lines. */
+/** The test swarm cannot reach Docker Hub, so these replacement images are built from Debian packages. */
 const images: Readonly<Record<string, readonly [packages: string, lines?: string]>> = {
   node: [
     '',
@@ -55,7 +56,7 @@ CMD ["apachectl", "-D", "FOREGROUND"]`,
   ],
   maven: ['maven default-jdk-headless'],
   'eclipse-temurin': ['default-jre-headless'],
-  // The gems come from Debian, so RubyGems is not needed.
+  // Install the gems as Debian packages, so that the test does not need access to RubyGems.
   ruby: [
     'bundler puma ruby-activerecord ruby-execjs ruby-railties ruby-sinatra ruby-sprockets-rails ruby-sqlite3 tzdata',
   ],
@@ -82,8 +83,8 @@ interface Sample {
   /** A key of `toolchains`. */
   readonly toolchain?: string
   /**
-   * Describes a second commit to deploy. It has the changed files and the expected page text. It also names
-   * the output of a build step that should come from the cache.
+   * An optional second commit, used to test a rebuild. The test checks the new page text, and that an
+   * unchanged build step comes from the cache.
    */
   readonly next?: {
     readonly files: Sample['files']
@@ -100,7 +101,7 @@ async fn main() {
     axum::serve(tokio::net::TcpListener::bind("0.0.0.0:3000").await.unwrap(), app).await.unwrap();
 }
 `
-/** This app counts its starts in the volume that Swarmdeck suggests for it. */
+/** This sample app counts how often it has started. The count is stored in its data volume. */
 const hono = (text: string): string => `import { Hono } from 'hono'
 const kv = await Deno.openKv()
 const starts = ((await kv.get<number>(['starts'])).value ?? 0) + 1
@@ -226,7 +227,8 @@ func main() {
         require: { 'composer/semver': '3.3.2' },
         repositories: [{ 'packagist.org': false }],
       }),
-      // The package comes from Debian, so Packagist is not needed.
+      // The PHP dependency is installed as a Debian package, so that the test does not need access to
+      // Packagist.
       'composer.lock': json({
         'content-hash': '',
         packages: [

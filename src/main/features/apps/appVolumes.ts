@@ -19,7 +19,7 @@ export interface ResolvedVolumes {
 /**
  * Resolves the app's volumes. A volume is reused unchanged if it already exists or another service mounts
  * it. Throws if a volume needs a password that is not saved.
- * @param fallbackHostname the node for new volumes
+ * @param fallbackHostname the node on which to create new volumes if the app is not running yet
  */
 export async function findVolumes(
   engine: Engine,
@@ -58,8 +58,8 @@ export async function findVolumes(
   const currentHost = state.nodes.get(running?.nodeId ?? '')?.hostname ?? fallbackHostname
   const hostsWithData = nodesByLocalVolume.flat().map(({ hostname }) => hostname)
   const targetHost = hostsWithData.includes(currentHost) ? currentHost : (hostsWithData[0] ?? currentHost)
-  // Moving a volume leaves an old copy on the previous node. A node that has the volume therefore does not
-  // always have the current data.
+  // Prefer the node in the service's placement constraint. Other nodes that have the volume may hold outdated
+  // data, because moving a volume leaves the old copy behind.
   const keepsVolume = volumes.some(({ name }) => service?.data.localVolumes.includes(name))
   const pinnedNode = service && keepsVolume ? findPinnedNode(service, state.nodes.values()) : null
   return {
@@ -75,14 +75,15 @@ export const pinnedWarning = (app: string, hostname: string): Consequence =>
     'To let the app move between nodes, put its volumes on a network share.',
   )
 
-/** Kinds of volumes whose data does not move with a task. */
+/** Volumes of these kinds keep their data on a single node. */
 const LOCAL_VOLUME_KINDS = new Set(['local', 'bind', 'tmpfs'])
 const hostnameConstraint = (hostname: string): string => `node.hostname==${hostname}`
 
 /**
- * Replaces the service's volumes and keeps its other mounts. Pins the service to the node that holds the data,
- * unless the user has set a node constraint.
- * @param previousHostname hostname of the node that the service was pinned to before
+ * Replaces the service's volumes and keeps its other mounts. Adds a placement constraint for the node that
+ * holds the data, unless the user has already set a node constraint.
+ * @param previousHostname the node in the constraint that Swarmdeck added earlier. That constraint is
+ * removed.
  */
 export function withVolumes(
   spec: RawSpec,

@@ -28,7 +28,7 @@ describe.skipIf(!hasLab)('an app, on the lab', () => {
       containersOn(node, service).map((id) => dockerOn(node, 'exec', id, 'cat', '/www/page.txt')),
     )
 
-  /** Retries, because old tasks may be slow to stop. */
+  /** Waits until all three nodes serve `page`. Old tasks may keep responding for a while. */
   const expectPage = (page: string) =>
     vi.waitFor(() => expect(pages()).toEqual([page, page, page]), { timeout: 60_000, interval: 1000 })
 
@@ -80,7 +80,8 @@ describe.skipIf(!hasLab)('an app, on the lab', () => {
       interval: 2000,
     })
     const { connectionId, context } = lab
-    // Wait for the deploy to finish, because a task already serves its page before Docker reports it as healthy.
+    // Wait for the deploy to finish, because a task already serves its page before Docker reports it as
+    // healthy.
     const builds = await vi.waitFor(
       async () => {
         const all = await lab.app.handlers.apps.builds({ connectionId, app: 'shop' }, context)
@@ -142,8 +143,8 @@ describe.skipIf(!hasLab)('an app, on the lab', () => {
   })
 
   it('splits traffic with a canary using only labels, then promotes the canary', async () => {
-    // Traefik does not need to run for this test, because Swarmdeck reads the routing setup from the service's
-    // arguments.
+    // Traefik does not need to run for this test, because Swarmdeck reads the routing setup from the
+    // service's arguments.
     const args = ['--providers.swarm.exposedByDefault=false', '--entryPoints.web.address=:80']
     const image = 'registry.lab:5000/traefik:3'
     dockerOn(

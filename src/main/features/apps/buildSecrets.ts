@@ -7,7 +7,10 @@ import { owners, type Secrets } from '../../core/store/secrets.ts'
 
 /** Secrets that builds read with `RUN --mount=type=secret`. They are encrypted like passwords. */
 export interface BuildSecrets {
-  /** Replaces all of an app's secrets. An empty value keeps the stored one. Throws `store.failed`. */
+  /**
+   * Replaces all of an app's build secrets. If a value is empty, that secret keeps its stored value. Throws
+   * `store.failed` if the secrets cannot be saved.
+   */
   save(app: string, values: Readonly<Record<string, string>>): Promise<void>
   get(app: string): Readonly<Record<string, string>>
 }
@@ -56,7 +59,10 @@ export function resolveBuildSecrets({ dockerfile, given, stored }: BuildSecretsI
   return { secrets, missing: findBuildSecrets(dockerfile).filter((name) => !secrets[name]) }
 }
 
-/** @param names the secrets used by earlier builds, which may have been started from another computer */
+/**
+ * Throws `input.invalid` if a secret that earlier builds used has no value. This happens if those builds were
+ * started from another computer, for example.
+ */
 export function assertSecretsSaved(missing: readonly string[], names: readonly string[]): void {
   const unsavedNames = missing.filter((name) => names.includes(name))
   if (unsavedNames.length === 0) return
@@ -65,7 +71,7 @@ export function assertSecretsSaved(missing: readonly string[], names: readonly s
     `The build secret ${unsavedNames.join(', ')} is not saved in this Swarmdeck installation.`,
     {
       field: 'buildSecrets',
-      hint: 'The secret was entered on another computer or for one session only. Enter it again under Build.',
+      hint: 'The secret was entered on another computer, or was not saved permanently. Enter it again in the Build section.',
     },
   )
 }

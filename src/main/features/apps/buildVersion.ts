@@ -22,7 +22,7 @@ export interface BuiltVersion {
   /** The image reference, pinned by digest. */
   readonly image: string
   readonly capabilities: ImageCapabilities
-  /** Null if the nodes pull the image from a registry. */
+  /** The result of copying the image to the nodes. Null if the nodes pull the image from a registry. */
   readonly shipped: DistributionResult | null
 }
 

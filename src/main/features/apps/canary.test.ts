@@ -1,5 +1,5 @@
-// Traefik 3 merges services of the same name if they differ only in their servers. Each server keeps the
-// weight from its own labels, which lets two versions share one Traefik service.
+// Both versions of an app define a Traefik service with the same name. Traefik 3 merges the two definitions
+// if they differ only in their servers. Each server keeps its own weight, which is how the traffic is split.
 import { expect, it, onTestFinished, vi } from 'vitest'
 import type { Action } from '../../../shared/actions/index.ts'
 import {
@@ -67,7 +67,7 @@ it("promotion adopts the canary's networks and keeps the app's aliases", () => {
   ])
 })
 
-it('keeps a pin that was added after the canary started', () => {
+it('keeps a node constraint that was added after the canary started', () => {
   const Placement = { Constraints: ['node.hostname==node2'] }
   const pinned = { ...liveSpec, TaskTemplate: { ...liveSpec.TaskTemplate, Placement } }
   expect(promoteCanarySpec(pinned, next, 'shop').TaskTemplate.Placement).toEqual(Placement)
@@ -88,7 +88,7 @@ it('keeps a mount that was added after the canary started', () => {
   ])
 })
 
-it('drops a mount that the canary was deployed without', () => {
+it('removes a mount that was left out when the canary was deployed', () => {
   const before = withMounts(liveSpec, data, uploads)
   const canary = createCanarySpec(before, withMounts(liveSpec, data), record)
   expect(mountsOf(promoteCanarySpec(before, canary, 'shop'))).toEqual([data])

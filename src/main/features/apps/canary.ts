@@ -30,7 +30,7 @@ import { findProxy } from '../../core/proxy/findProxy.ts'
 import { watchAppRollout, type NewVersion, type StartResult } from './watchAppRollout.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
-/** By default, Traefik polls the labels every 15 seconds. */
+/** How long to wait for Traefik to notice a label change. By default, Traefik polls every 15 seconds. */
 const TRAEFIK_REFRESH_MS = 20_000
 
 const INITIAL_CANARY_STATE = { grows: false, errorsBefore: null, wentBack: '' } as const
@@ -93,7 +93,9 @@ interface CanaryOptions {
   readonly check: NewVersion['check']
 }
 
-/** Creates or updates the canary and waits until it is running. A new canary that fails to start is removed. */
+/**
+ * Creates or updates the canary and waits until it is running. A new canary that fails to start is removed.
+ */
 export async function* runCanary(
   stepTools: StepTools,
   tools: Pick<ActionTools, 'nodeHost'>,
@@ -127,7 +129,7 @@ export async function* runCanary(
   const service = { id, name: canaryName(app) }
   const next = { service, image: version.image, check, isNew: existing === null }
   const started = yield* watchAppRollout(next, stepTools, tools, stopSignal)
-  // A later change, such as a new traffic split, replaced this update. Treat the canary as running.
+  // Another change, such as a new traffic split, interrupted the rollout. That is not a failure.
   if (started.state === 'superseded') return { state: 'runs', finding: null }
   if (started.state !== 'runs' && existing === null)
     await remove(await stepTools.engine(AbortSignal.timeout(TRAEFIK_REFRESH_MS)), id)
@@ -364,7 +366,11 @@ export const previewCanary = async (
     ...previewDefaults,
     title: `Start this version as a canary?`,
     consequences: [
-      consequence('busy', `The canary starts with as many tasks as ${app}.`, 'They receive no requests yet.'),
+      consequence(
+        'busy',
+        `The canary starts with as many tasks as ${app}.`,
+        'The new tasks receive no requests yet.',
+      ),
       consequence('ok', 'The live version is not changed.'),
     ],
     confirm: 'Start canary',

@@ -11,13 +11,16 @@ import { portKey } from '../../core/proxy/proxy.ts'
 
 export const canaryName = (app: string): string => `${app}-next`
 
-/** This label on the canary service lists the app's mount paths that the canary does not mount, one per line. */
+/**
+ * This canary label lists the mount paths that the new version removed, one per line. Without it, promotion
+ * would mistake them for mounts that were added to the live service later, and would restore them.
+ */
 const UNMOUNTED_LABEL = 'swarmdeck.app.unmounted'
 
 const missingMounts = (live: RawSpec, next: RawSpec): RawMount[] =>
   mountsOf(live).filter(({ Target }) => mountAt(next, Target) === undefined)
 
-/** The Traefik labels, excluding the per-version weight and port. */
+/** Returns the Traefik labels that must match in both versions: all except the weight and the port. */
 const routeOf = (spec: RawSpec, app: string): [string, string][] =>
   Object.entries(labelsOf(spec)).filter(
     ([key]) => key.startsWith('traefik.') && key !== weightKey(app) && key !== portKey(app),
@@ -25,7 +28,7 @@ const routeOf = (spec: RawSpec, app: string): [string, string][] =>
 
 /**
  * Throws `input.invalid` if Traefik does not route to the app.
- * @param wanted the live spec with the new version applied
+ * @param newSpec the live service's spec with the new version applied
  */
 export function createCanarySpec(live: RawSpec, wanted: RawSpec, record: CanaryRecord): RawSpec {
   const { app } = record
@@ -62,7 +65,7 @@ export const withoutWeight = (spec: RawSpec, app: string): RawSpec => ({
   Labels: Object.fromEntries(Object.entries(labelsOf(spec)).filter(([key]) => key !== weightKey(app))),
 })
 
-/** Throws `engine.conflict` if Traefik would not merge the two services. */
+/** Throws `engine.conflict` if the live service and the canary have different Traefik routing labels. */
 export function assertSameRoute(app: string, live: RawSpec, next: RawSpec): void {
   const route = (spec: RawSpec): string =>
     JSON.stringify(routeOf(spec, app).toSorted(([a], [b]) => a.localeCompare(b)))

@@ -6,13 +6,16 @@ import type { App, SiteCheck } from '../../../shared/model/app.ts'
 import { NO_CERTIFICATE_TEXT } from './sites/diagnoseSite.ts'
 import type { WatchedApp } from './watchCommits.ts'
 
-/** Let’s Encrypt allows 5 failures per hostname per hour. Retry at most twice an hour, with exponential backoff. */
+/**
+ * Let’s Encrypt allows 5 failures per hostname per hour. Retry at most twice an hour, with exponential
+ * backoff.
+ */
 const MIN_RETRY_DELAY_MS = 30 * 60_000
 const MAX_RETRY_DELAY_MS = 24 * 60 * 60_000
 
 /**
- * Returns the key of a label that defines an unused middleware. Changing this label makes Traefik reload its
- * configuration, but does not affect requests.
+ * Returns the key of the label that triggers a retry. Changing the label makes Traefik reload its
+ * configuration. Requests are not affected, because the label belongs to a middleware that no router uses.
  */
 const retryLabelKey = (app: string): string =>
   `${middlewareLabelPrefix(app)}-certificate.headers.customresponseheaders.asked`
@@ -40,7 +43,10 @@ export class CertificateWatch {
   readonly #deps: CertificateWatchDeps
   /** Domains that have a certificate and are not checked again. */
   readonly #issued = new Set<string>()
-  /** Domains that had no certificate when first checked. Traefik may still be requesting the certificate. */
+  /**
+   * Domains that had no certificate in one check. A retry waits for a second failed check, because Traefik's
+   * first request may still be in progress.
+   */
   readonly #pending = new Set<string>()
 
   constructor(deps: CertificateWatchDeps) {

@@ -41,7 +41,7 @@ function recordOf({ app }: ChangeApp, spec: RawSpec): AppRecord {
 const changedRecord = (record: AppRecord, action: ChangeApp): AppRecord => ({
   ...record,
   autoDeploy: action.autoDeploy ?? record.autoDeploy,
-  // Turning auto-deploy back on also deploys a previously skipped commit.
+  // Turning auto-deploy on clears `skipped`, so that the latest commit can be deployed again.
   skipped: action.autoDeploy === true ? undefined : record.skipped,
   before: action.before ?? record.before,
   blueGreen: action.blueGreen ?? record.blueGreen,
@@ -53,7 +53,10 @@ const changedRecord = (record: AppRecord, action: ChangeApp): AppRecord => ({
   buildSecrets: action.buildSecrets === undefined ? record.buildSecrets : Object.keys(action.buildSecrets),
 })
 
-/** Returns the changed variables that are built into the image. Their new values need a rebuild. */
+/**
+ * Returns the changed variables that are used at build time. Their new values take effect only after a
+ * rebuild.
+ */
 function findStaleBuildVariables(
   { env }: ChangeApp,
   { type, buildVariables = [] }: AppRecord,
@@ -100,7 +103,8 @@ export async function planSettingsChange(
     const record = { ...changedRecord(currentRecord, action), ...(unbuilt.length === 0 ? {} : { unbuilt }) }
     const next = withSettings(spec, { ...action, login }, record, resources)
     const affectsHealthCheck = action.healthCheck !== undefined || action.port !== undefined
-    // The build already determined whether the image supports a generated health check.
+    // The image is not inspected here. Setting `hasCheck` prevents a default health check from being added if
+    // the last build did not add one.
     const capabilities = { hasShell: true, hasCheck: !hasHealthCheck(spec) }
     const checked = affectsHealthCheck
       ? withHealthCheck(next, record, capabilities, resources.healthTiming)

@@ -30,7 +30,7 @@ const metricsFor = (hostname: string, cpuPercent: number, memoryUsed: number): N
 const idOf = (hostname: string): string => nodes.find((node) => node.hostname === hostname)?.id ?? ''
 const defaults: BuilderCriteria = { buildOn: '', builtOn: '', connected: idOf('node1'), metrics: [] }
 
-it('prefers the chosen node, then the cached one, then the least loaded one, then the connected one', () => {
+it('prefers the selected node, then the node with the build cache, the least loaded node and the connected node', () => {
   const metrics = [metricsFor('node1', 90, 1e9), metricsFor('node2', 10, 4e9)]
   const chosen = (choice: Partial<BuilderCriteria>): string =>
     chooseBuilder(nodes, { ...defaults, ...choice }).node.hostname

@@ -2,10 +2,12 @@ import { logLevel } from '../../../shared/text/logLevel.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readLogs } from '../../core/logs/logs.ts'
 
-/** If a task logs more than this in a minute, only its most recent lines are counted. */
+/** Limits how many of each task's most recent log lines are read. */
 const MAX_LINES_PER_TASK = 5000
 
-/** Counts the error lines that a service logged in the last minute. Returns null if the log cannot be read. */
+/**
+ * Counts the error lines that a service logged in the last minute. Returns null if the log cannot be read.
+ */
 export async function countErrorLines(
   engine: (signal: AbortSignal) => Promise<Engine>,
   serviceId: string,

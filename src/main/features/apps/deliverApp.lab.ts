@@ -98,7 +98,7 @@ describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
   it('resolves a service by name only while the app is on its network', async () => {
     const client = labRepository('client', () => lab)
     tryOn(1, 'docker', 'network', 'create', '-d', 'overlay', 'shop_back')
-    // The lab does not support virtual IPs.
+    // Use DNS round robin, because the test swarm does not support virtual IPs.
     const joined = ['--network', 'name=shop_back,alias=db', '--endpoint-mode', 'dnsrr']
     dockerOn(1, 'service', 'create', '-q', '--name', 'shop_db', ...joined, 'registry.lab:5000/web:1.0')
     const lookupCommand = "busybox nslookup db | busybox sed -n 's/^Address: //p'"
@@ -189,12 +189,13 @@ describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
     expect(taskNodes.split('\n')).toEqual(['node1', 'node1', 'node1', 'node1'])
   })
 
-  it('gives skipped or new nodes the image and tasks with the next version', async () => {
+  it('includes previously skipped nodes and new nodes in the next deploy', async () => {
     await vi.waitFor(
       async () => {
         expect(dockerOn(3, 'info', '--format', '{{.Swarm.LocalNodeState}}')).toBe('active')
         expect(dockerOn(1, 'node', 'ls', '--format', '{{.Status}}')).toBe('Ready\nReady\nReady')
-        // The deploy chooses nodes from Swarmdeck's cluster state, which lags behind Docker.
+        // Wait until Swarmdeck also sees the nodes as ready, because the deploy uses its cached cluster
+        // state.
         const { reasons } = await lab.app.handlers.cluster.health(
           { connectionId: lab.connectionId },
           lab.context,

@@ -93,7 +93,8 @@ export async function deployApp(
       if (started.state === 'stopped') return started
       ;({ finding } = started)
       if (started.state === 'failed') throw withStageHint(started.error, plan)
-      // The live version keeps its current port.
+      // Record the new version on the live service. Keep the recorded port, because the old version still
+      // uses it.
       const apply = ({ Spec: spec }: { readonly Spec: RawSpec }): RawSpec => {
         const before = readAppRecord(labelsOf(spec))
         return withRecord(spec, {
@@ -180,7 +181,7 @@ export async function deployApp(
     if (siteVerdict?.state === 'failed') return `Commit ${commit} was rolled out`
     if (siteVerdict?.state === 'rolledBack') return `Commit ${commit} is not live`
     if (wasSpecSubmitted && isStopped)
-      return `Docker already has commit ${commit} of ${app} and continues the rollout`
+      return `Docker continues to roll out commit ${commit} of ${app}, because the update had already started`
     if (isCanary) return `The live version of ${app} is unchanged`
     if (existing !== undefined) return `${app} is still running its previous version`
     return serviceId === ''
@@ -263,7 +264,7 @@ async function withSavedDockerfile(
         hint: 'Deploy without saving the Dockerfile. A Dockerfile in the app’s folder cannot access the rest of the workspace.',
       },
     )
-  // Plan first, so that nothing is pushed if validation fails.
+  // Validate the deploy first, so that the Dockerfile is not pushed if the settings are invalid.
   const { source, commit, dockerfile } = (await planDeploy(engine, action, tools, signal)).action
   const saved = await tools.saveDockerfile({ source, commit, text: dockerfile }, signal)
   return {
@@ -277,7 +278,8 @@ async function withSavedDockerfile(
 }
 
 /**
- * Throws `engine.conflict` for an automatic deploy if someone has already started deploying this commit.
+ * Records in a service label who is deploying this commit, so that two Swarmdeck instances do not both deploy
+ * it automatically. An automatic deploy throws `engine.conflict` if the commit is already claimed.
  * @param manual null for an automatic deploy
  */
 function claimCommit(
@@ -295,8 +297,8 @@ function claimCommit(
         details: { claimed: true },
       })
     const claimed = { ...spec, Labels: { ...labels, ...claimLabel(wanted) } }
-    // An automatic deploy clears `skipped`. If the branch is later reset to the skipped commit, that commit can
-    // then be deployed.
+    // A manual deploy can mark a commit for auto-deploy to skip. An automatic deploy clears that mark, so the
+    // commit can still be deployed if the branch is reset to it later.
     return withSkipped(claimed, manual?.skipped)
   }
   return changeService(engine, service, { apply }, signal)

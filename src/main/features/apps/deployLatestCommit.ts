@@ -11,7 +11,7 @@ export interface DeployLatestCommitDeps {
   readonly run: (action: Action) => Promise<unknown>
 }
 
-/** @param dockerfile a custom Dockerfile saved with the app, which overrides the detected one */
+/** If the app has a saved `dockerfile`, it is used instead of the generated Dockerfile. */
 export const toBuildFields = (
   { commit, subject, plan }: Omit<Awaited<ReturnType<typeof inspectSource>>, 'context'>,
   dockerfile: App['dockerfile'],
@@ -24,8 +24,8 @@ export const toBuildFields = (
 })
 
 /**
- * Resolves once the deploy has started. Throws `git.*` if the repository cannot be read, or `engine.conflict` if
- * the commit is already being deployed.
+ * Resolves once the deploy has started. Throws `git.*` if the repository cannot be read, or `engine.conflict`
+ * if the commit is already being deployed.
  */
 export async function deployLatestCommit(
   { name, source, type, dockerfile, port }: App,

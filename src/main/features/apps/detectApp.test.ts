@@ -104,7 +104,7 @@ describe('a repository', () => {
     ],
     [{ 'pom.xml': '<java.version>16</java.version>' }, { type: 'java', version: '17' }],
     [{ 'build.gradle': 'jvmToolchain(25)' }, { version: '25', dockerfile: /^FROM gradle:9-jdk25 / }],
-    // .nvmrc gives the exact version, while engines only gives an allowed range.
+    // .nvmrc takes precedence, because `engines` in package.json only gives a range of versions.
     [
       { 'package.json': json({ engines: { node: '>=20' } }), '.nvmrc': 'v22.4.1\n', 'index.js': '' },
       { version: '22', because: /\.nvmrc$/ },
@@ -249,7 +249,7 @@ describe('a Dockerfile', () => {
     'package-lock.json': '',
   }
 
-  it('installs before it copies, so that the packages stay cached', async () => {
+  it('installs dependencies before copying the source, so that they stay cached', async () => {
     const { dockerfile } = await detect(files)
     expect(dockerfile).toBe(`FROM node:26-slim
 WORKDIR /app

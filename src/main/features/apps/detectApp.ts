@@ -75,8 +75,9 @@ const detectors: ReadonlyArray<readonly [AppType, Detect]> = [
 /** Throws `input.invalid` if no app, or no app of the requested type, is found. */
 export async function detectApp(folder: AppFolder, overrides: AppOverrides = {}): Promise<AppPlan> {
   const procfileCommand = await readProcfileCommand(folder)
-  // If a detector throws, try the others: the invalid file may be unrelated to the app. Do not fall back to a
-  // static site after an error, because many kinds of app contain an index.html.
+  // A detector throws if it finds an invalid file. That file may be unrelated to the app, so the remaining
+  // detectors are still tried. The exception is the static site detector, which would hide the error because
+  // many kinds of app contain an index.html.
   const errors: AppError[] = []
   for (const [type, detect] of detectors) {
     if (type === 'static' && errors.length > 0) break
@@ -127,7 +128,7 @@ export async function detectApp(folder: AppFolder, overrides: AppOverrides = {})
 const readProcfileCommand = async ({ read }: AppFolder): Promise<string | undefined> =>
   /^web:\s*(.+?)\s*$/m.exec((await read('Procfile')) ?? '')?.[1]
 
-/** Matches secret-sounding names and URLs that contain a password. */
+/** Whether the name suggests a secret, or the value is a URL that contains a password. */
 const maybeSecret = (name: string, value: string): boolean =>
   /secret|passw|pass$|pwd|token|credential|private|salt|(?:^|_)(?:key|dsn|auth)(?:$|_)/i.test(name) ||
   /:\/\/[^/\s]*:[^/\s]*@/.test(value)

@@ -2,7 +2,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { pushToRegistry } from './distributeImage.ts'
 
-it('pushes again if a cleanup of the registry deleted layers during the push', async () => {
+it('retries the push if the registry’s garbage collection deletes layers in the meantime', async () => {
   const responses = [
     { errorDetail: { message: 'blob unknown to registry' } },
     { aux: { Digest: 'sha256:abc' } },

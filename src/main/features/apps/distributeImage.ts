@@ -1,7 +1,7 @@
-// Distributes a built image to the nodes. If the app has no registry, the build node pushes the image
-// through an SSH tunnel to a registry embedded in Swarmdeck. The other nodes pull from that registry. Only
-// missing layers are transferred. Every node references the image by the same digest, so Docker does not try
-// to pull it again after the tunnel closes.
+// Distributes a built image to the nodes. If the app has no registry, Swarmdeck acts as one: the build node
+// pushes the image through an SSH tunnel to a registry embedded in Swarmdeck, and the other nodes pull their
+// missing layers from there. The service refers to the image by digest, so Docker uses the local copy and
+// does not try to pull it again after the tunnel closes.
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
@@ -39,7 +39,7 @@ export interface DistributeOptions {
   readonly builder: SwarmNode
   /** The target nodes, excluding the builder. */
   readonly nodes: readonly SwarmNode[]
-  /** The node label that marks nodes that have the image. */
+  /** The key of the label to set on each node that receives the image. */
   readonly label: string
 }
 
@@ -48,7 +48,7 @@ export interface DistributionResult {
   readonly image: string
   /** The nodes that have the image. */
   readonly nodeIds: ReadonlySet<string>
-  /** Hostnames of the skipped nodes, each with the reason. */
+  /** The nodes that did not receive the image, such as `node3 (its disk is full)`. */
   readonly missing: readonly string[]
 }
 
@@ -99,7 +99,7 @@ export async function copyImage(
   const registry = await tools.imageRegistry()
   const discardLog = (): void => {}
   if (from !== null) {
-    // Only layers that the embedded registry lacks are uploaded.
+    // First push the image from a node that has it, because the embedded registry may be missing layers.
     const host = await tools.nodeHost(from.id, signal)
     const [repo = '', digest = ''] = image.split('@')
     const tag = digest.slice('sha256:'.length).slice(0, 12)
@@ -154,7 +154,8 @@ async function pullOnNodes(
       const reason = summarizeError(error)
       missing.push(`${node.hostname} (${reason})`)
       log(`Skipped ${node.hostname}: ${reason}`)
-      // Remove the label, which may be left over from an earlier build of the same commit.
+      // An earlier build of the same commit may have labeled this node as having the image. Remove that
+      // label.
       if (node.labels[label] !== undefined) await setImageLabel(manager, node, label, false, signal)
     }
   }
@@ -194,7 +195,10 @@ function summarizeError(error: unknown): string {
   return error.message.replace(/^The image \S+ could not be pulled: /, '').replace(/\.$/, '')
 }
 
-/** Checks the credentials before a long build. Throws `registry.refused` or `registry.unreachable`. */
+/**
+ * Checks the registry credentials, so that a deploy fails before the build instead of after it. Throws
+ * `registry.refused` or `registry.unreachable`.
+ */
 export async function checkRegistry(
   builder: Engine,
   image: string,
@@ -257,8 +261,9 @@ async function listen(
       return await host.listen?.(TUNNEL_PORT, serve, signal)
     } catch (error) {
       if (!(error instanceof AppError) || error.code !== 'ssh.forwardRefused') throw error
-      // SSH refuses the tunnel if the port is busy or if forwarding is disabled. A busy port may have been freed
-      // just now, so only a second refusal proves that forwarding is disabled.
+      // SSH reports the same error if the port is busy or if forwarding is disabled. If the port is free now,
+      // it may have been released a moment ago. Give up only after two refusals in a row while the port is
+      // free.
       refusals = (await isPortInUse(host, signal)) ? 0 : refusals + 1
       if (refusals === 2) throw error
       return undefined

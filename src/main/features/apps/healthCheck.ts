@@ -1,8 +1,8 @@
-// Generates health checks so that Docker knows when a new task is ready. Few images define their own check.
-// Slim images have no HTTP client, so the default check reads /proc/net/tcp with a plain shell.
+// Generates health checks, so that Docker knows when a new task is ready. Most images do not define one. Slim
+// images have no HTTP client, so the default check uses a shell to look for the app's port in /proc/net/tcp.
 import { ignoresStartInterval, type SwarmNode } from '../../../shared/model/node.ts'
 
-/** Docker Engine API format. */
+/** A health check in the format of the Docker Engine API. Durations are in nanoseconds. */
 export interface HealthCheck {
   readonly Test: readonly string[]
   readonly Interval?: number
@@ -26,14 +26,18 @@ export function getHealthTiming(nodes: Iterable<Pick<SwarmNode, 'engineVersion'>
 }
 
 const TCP_TABLE_PATH = '/proc/net/tcp'
-/** In /proc/net/tcp, state 0A is LISTEN. Ignores loopback addresses, which end in 7F (IPv4) or 01000000 (IPv6). */
+/**
+ * Builds a script that succeeds if a process listens on the port (state 0A in /proc/net/tcp). Loopback
+ * addresses do not count. In that file, they end in 7F for IPv4 and 01000000 for IPv6.
+ */
 const portCheckScript = (port: number): string =>
   `for f in ${TCP_TABLE_PATH} ${TCP_TABLE_PATH}6; do [ -r $f ] && while read -r n at from state rest; do ` +
   `case "$at $state" in *7F:* | *0001000000:*) ;; *:${port.toString(16).toUpperCase().padStart(4, '0')}" 0A") exit 0 ;; esac; ` +
   `done <$f; done; exit 1`
 
 /**
- * Uses the first HTTP client found in the image.
+ * Builds a script that requests `path` with the first HTTP client that it finds in the image. If the image
+ * has no HTTP client, the script only checks that the port is open.
  * @param host the Host header, or an empty string to omit it. Some apps respond only to their own domain.
  */
 function httpCheckScript(port: number, path: string, host: string): string {
@@ -61,8 +65,9 @@ function httpCheckScript(port: number, path: string, host: string): string {
 export const isPath = (check: string): boolean => /^\/\S*$/.test(check)
 
 /**
- * @param check an HTTP path such as `/healthz`, a command, or `port`. The default is `port`, which tests
- * whether the app is listening. An empty string means no check.
+ * Builds the health check for an app's service.
+ * @param check an HTTP path such as `/healthz`, a shell command, or the word `port` (the default), which only
+ * tests that the app is listening. An empty string disables the health check.
  * @param current the service's existing check. If `check` is undefined, an existing custom check is kept.
  * @param host the Host header for an HTTP check. An empty string means 127.0.0.1.
  */
@@ -86,7 +91,7 @@ export interface Listener {
   readonly port: number
   /** Bound to loopback, so only reachable from inside the container. */
   readonly isLocal: boolean
-  /** The bound address, or undefined for all interfaces. */
+  /** The IPv4 address that the port is bound to. Undefined for all interfaces, loopback and IPv6. */
   readonly address?: string
 }
 

@@ -18,7 +18,9 @@ const inspectResponse = z.looseObject({
   Config: z.looseObject({ Healthcheck: z.looseObject({}).nullish() }).nullish(),
 })
 
-/** Inspects a temporary container that is never started. */
+/**
+ * To check for a shell, this creates a temporary container from the image. The container is never started.
+ */
 export async function detectImageCapabilities(
   engine: Engine,
   image: string,

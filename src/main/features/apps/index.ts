@@ -1,5 +1,4 @@
-// Sets up the feature that builds apps from Git, including preview environments and automatic deploys. Also
-// sets up website monitoring.
+// Sets up the apps feature: builds from Git, preview environments, automatic deploys and website monitoring.
 import { buildDemoVersion, demoApps, rejectRepositoryChange } from '../../../demo/apps.ts'
 import { isAutomatic, readPreviewSettings } from '../../../shared/apps/appPreviews.ts'
 import { appsOf, isApp, readCanaryRecord, readAppRecord } from '../../../shared/apps/appRecord.ts'
@@ -74,7 +73,7 @@ interface AppsFeatureDeps {
 
 const BACKGROUND_TIMEOUT_MS = 60_000
 
-/** Caches the result of `countUnattended` for each immutable snapshot of the services. */
+/** The services map is immutable, so the result of `countUnattended` is computed once per map. */
 const unattendedCounts = new WeakMap<ReadonlyMap<string, Service>, number>()
 
 const isUnattended = ({ labels }: Service): boolean =>
@@ -155,7 +154,10 @@ export function createAppsFeature(
   return {
     book: appStore,
     receiveWebhook: webhooks.receive,
-    /** Counts canaries, and apps that deploy commits or previews automatically. */
+    /**
+     * Counts the services that need Swarmdeck to keep running: canaries, and apps with automatic deploys or
+     * previews.
+     */
     countUnattended: (connectionId: string): number => {
       const services = clusters.snapshot(connectionId)?.services
       if (services === undefined || clusters.connection(connectionId).readOnly) return 0

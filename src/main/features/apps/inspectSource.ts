@@ -91,7 +91,10 @@ export async function prepareBuildContext(context: BuildContext, dockerfile: str
   return applyIgnoreFile(withFile({ ...context, entries }, file), file.path)
 }
 
-/** Searches up to `root` for a workspace that includes the app. Returns its folder, or null. */
+/**
+ * Searches the parent folders, up to `root`, for a Node.js workspace that includes the app. Returns the
+ * workspace folder, or null.
+ */
 async function findWorkspaceRoot(folder: string, root: string): Promise<string | null> {
   const textOf = async (path: string): Promise<string> => (await readTextFile(path)) ?? ''
   for (let workspaceRoot = folder; workspaceRoot !== root;) {
@@ -100,7 +103,7 @@ async function findWorkspaceRoot(folder: string, root: string): Promise<string |
     const manifest = tryParseJson(await textOf(join(workspaceRoot, 'package.json')))
     const workspaces = isRecord(manifest) ? manifest['workspaces'] : undefined
     const patterns = pnpm ?? (isRecord(workspaces) ? workspaces['packages'] : workspaces)
-    // Workspace globs use the same syntax as .dockerignore.
+    // Reuse the .dockerignore matcher, because workspace patterns have the same syntax.
     const texts = Array.isArray(patterns) ? patterns.filter((each) => typeof each === 'string') : []
     if (readDockerignore(texts.join('\n'))(relativePosixPath(workspaceRoot, folder))) return workspaceRoot
   }

@@ -1,6 +1,6 @@
-// Monitors canaries. Increases a canary's traffic in steps and promotes it after 30 minutes at 100%. If a canary
-// fails or is removed manually, routes all traffic back to the live version. Runs only in the process that holds
-// the background lease.
+// Monitors canary deployments. A canary's traffic is increased in steps, and the canary is promoted after 30
+// minutes at 100%. If it fails or is removed manually, all traffic goes back to the live version. If several
+// Swarmdeck processes are running, only the process that runs background jobs does this.
 import type { Action } from '../../../shared/actions/index.ts'
 import { nextShare, SHARE_STEP_MS, weightKey } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -12,11 +12,14 @@ import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 import type { WatchedApp } from './watchCommits.ts'
 
 const POLL_INTERVAL_MS = 15_000
-/** Delay before promotion. Until then, the old version keeps running so traffic can be switched back instantly. */
+/**
+ * Delay before promotion. Until then, the old version keeps running so traffic can be switched back
+ * instantly.
+ */
 const PROMOTE_AFTER_MS = 30 * 60_000
 /** Actions can take minutes, so the same action is not started again within this time. */
 const RETRY_DELAY_MS = 15 * 60_000
-/** A canary is never rolled back for logging this many error lines or fewer. */
+/** Error lines in a canary's log can trigger a rollback only if they exceed this rate. */
 const TOLERATED_ERRORS_PER_MINUTE = 10
 
 const CONCURRENCY = 4
@@ -78,8 +81,8 @@ export function monitorCanaries(
       await run(connectionId, action)
     } catch (error) {
       if (!(error instanceof AppError && error.code === 'data.atRisk')) throw error
-      // The promotion needs a user's confirmation, so it cannot run automatically. Set the canary's traffic to 0%.
-      // This stops further promotion attempts and shows the reason on the app's page.
+      // The promotion needs a user's confirmation, so it cannot run automatically. Set the canary's traffic
+      // to 0%. This stops further promotion attempts and shows the reason on the app's page.
       const why =
         'Replacing the old version needs your confirmation, because the app’s data could be left behind.'
       await run(connectionId, { kind: 'app.share', app: app.name, percent: 0, grows: false, why })
@@ -88,7 +91,10 @@ export function monitorCanaries(
   return forEachPeriodically({ intervalMs: POLL_INTERVAL_MS, all: apps, holdsLease, log }, check)
 }
 
-/** @param errors the canary's error lines in the last minute, or null if unknown */
+/**
+ * Returns the next automatic action for an app's canary, or null if there is nothing to do.
+ * @param errors the number of error lines that the canary logged in the last minute, or null if unknown
+ */
 export function getDueAction(
   { app, service, next: canary, readOnly }: Omit<WatchedApp, 'connectionId'>,
   now: number,
@@ -96,8 +102,8 @@ export function getDueAction(
 ): Action | null {
   const { name, next } = app
   if (readOnly) return null
-  // The canary no longer exists, but the app may still have a Traefik weight of 0. Applying the settings
-  // without any changes removes that weight.
+  // If the canary was removed manually, the app may be left with a Traefik weight of 0 and get no requests.
+  // An empty settings change removes that weight.
   if (next === null)
     return service.labels[weightKey(name)] === '0' ? { kind: 'app.settings', app: name } : null
   const why = next.percent === 0 ? null : getRollbackReason(next, canary, errors)
@@ -125,6 +131,6 @@ function getRollbackReason(
     : null
 }
 
-/** Whether the task replaces one that exited unexpectedly. */
+/** Whether the task was created after `since` to replace a task that exited unexpectedly. */
 const isRestart = ({ restarts, createdAt }: Task, since: number): boolean =>
   restarts > 0 && Date.parse(createdAt) > since

@@ -31,25 +31,33 @@ export interface DeployPlan {
   /** All of the app's variables. `buildArgs` is the subset that the Dockerfile declares with ARG. */
   readonly env: Readonly<Record<string, string>>
   readonly buildArgs: Readonly<Record<string, string>>
-  /** Describes the data that a new app stores on disk. Null if the app stores no data or is already deployed. */
+  /**
+   * Describes the data that a new app stores on disk. Null if the app stores no data or is already deployed.
+   */
   readonly data: AppData | null
   /** Null for a new app. */
   readonly currentRecord: AppRecord | null
   readonly builder: Builder
   /** The nodes, other than the build node, that can run the built image. */
   readonly otherNodes: readonly SwarmNode[]
-  /** If empty, the image is copied to the nodes over SSH instead of pushed. */
+  /** The registry to push the image to. If empty, the image is copied to the nodes over SSH instead. */
   readonly registry: string
-  /** `NAME:TAG`. */
+  /** The image to build, as `NAME:TAG`. */
   readonly image: string
   readonly resources: AppResources
-  /** Labels that a preview inherits from its parent app. Empty for other deploys. */
+  /** The labels that a preview environment inherits from its parent app. Empty for a regular app. */
   readonly labels: Readonly<Record<string, string>>
-  /** Saved build secrets. For a preview, these include the parent app's. */
+  /**
+   * The saved build secrets. A preview environment also gets its parent app's secrets, unless it is built
+   * from a fork.
+   */
   readonly storedSecrets: Readonly<Record<string, string>>
 }
 
-/** Adds the name of the build stage to the error, because the wrong stage of the Dockerfile may have been built. */
+/**
+ * Names the Dockerfile stage in a startup error, because the app may have failed due to the wrong stage being
+ * built.
+ */
 export function withStageHint(
   error: AppError,
   { action, target }: Pick<DeployPlan, 'action' | 'target'>,
@@ -61,7 +69,7 @@ export function withStageHint(
   return AppError.fromData({
     ...error.toData(),
     message: `${error.message.replace(/\.$/, '')}. The image was built from the Dockerfile stage ${builtStage}.`,
-    hint: `${error.hint} To use another stage (${formatList(others)}), choose it under Build.`,
+    hint: `${error.hint} To use another stage (${formatList(others)}), choose it in the Build section.`,
   })
 }
 

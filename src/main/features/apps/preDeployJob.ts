@@ -1,5 +1,5 @@
-// Runs the pre-deploy command as a one-off job, with the new image and the app's networks, environment, secrets
-// and volumes.
+// Runs the pre-deploy command as a one-off job, with the new image and the app's networks, environment,
+// secrets and volumes.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { formatTimeout, JOB_TIMEOUT_MS, STALL_TIMEOUT_MS } from '../../core/actions/timeouts.ts'
@@ -32,7 +32,10 @@ export interface PreDeployJob {
   readonly registryAuth?: string | undefined
 }
 
-/** Drops network aliases so that the job never receives the app's traffic. */
+/**
+ * Builds the job's service spec. Network aliases are dropped, so that the job never receives the app's
+ * traffic.
+ */
 export function jobSpec({
   name,
   command,

@@ -1,4 +1,5 @@
-// Predicts an app's service spec after an action, so that the risk of data loss can be checked before the build.
+// Predicts an app's service spec after an action, so that the risk of data loss can be checked before the
+// build.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
@@ -10,7 +11,10 @@ import { planSettingsChange, type ChangeApp } from './changeApp.ts'
 
 export type AppAction = ActionOf<'app.deploy' | 'app.switch' | 'app.beside' | 'app.settle' | 'app.settings'>
 
-/** Treats a canary like the app's main service, because both mount the same volumes and serve the app's requests. */
+/**
+ * An action that starts a canary is treated as if it updated the app's main service, because the canary
+ * mounts the same volumes and serves the same requests.
+ */
 export async function predictAppSpec(
   action: AppAction,
   spec: RawSpec,

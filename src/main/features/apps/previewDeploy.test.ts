@@ -66,7 +66,7 @@ test('a domain requires Traefik, which is set up first if its settings are provi
     expect.stringContaining('builds the image from 2 files'),
     '2 nodes get the image through SSH.',
     'returns starts 2 tasks.',
-    'Traefik routes returns.lab to it.',
+    'Traefik routes returns.lab to the app.',
     'New commits on main are deployed automatically.',
   ])
   const create = commands?.at(-1)
@@ -136,7 +136,7 @@ test("a new app defaults to a subdomain of Traefik's base domain", async () => {
     (await preview({ address: undefined, ...overrides }, fake?.engine, [traefik])).consequences.map(
       ({ text }) => text,
     )
-  expect(await consequenceTexts({})).toContain('Traefik routes returns.apps.lab to it.')
+  expect(await consequenceTexts({})).toContain('Traefik routes returns.apps.lab to the app.')
   expect(await consequenceTexts({ domain: '' })).toContain(
     'The app is reachable on every node at a published port.',
   )

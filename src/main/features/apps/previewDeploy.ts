@@ -123,7 +123,7 @@ export async function previewDeploy(
             consequence(
               'warn',
               `No task starts on ${formatList(unreachableHosts)}.`,
-              'Swarmdeck cannot copy the image there: connect these nodes first, or use a registry.',
+              'Swarmdeck cannot copy the image to nodes that it is not connected to. Connect them first, or use a registry.',
             ),
           ]
         : []),
@@ -170,7 +170,7 @@ export async function previewDeploy(
       domains.length > 0
         ? consequence(
             'ok',
-            `Traefik routes ${formatList(domains)} to it.`,
+            `Traefik routes ${formatList(domains)} to the app.`,
             resources.proxy?.certificates
               ? 'The app gets a certificate once the domain points to this swarm.'
               : '',
@@ -206,8 +206,8 @@ export async function previewDeploy(
 }
 
 /**
- * Returns the equivalent CLI commands. They contain only the names of variables and read the values from the
- * shell environment. This keeps the values off the command line.
+ * Returns the CLI commands that are equivalent to the deploy. Variable values are left out, so that secrets
+ * do not appear on the command line. Docker reads the values from the shell environment instead.
  */
 function toEquivalentCommands({
   action,

@@ -15,7 +15,7 @@ import {
 } from './detect.ts'
 import { nginxStage } from './staticSite.ts'
 
-/** Deno images have no major or minor version tags. */
+/** This must be a full version, because Deno images have no tags such as `2` or `2.8`. */
 const LATEST_VERSION = '2.8.0'
 
 /** Expands a version such as `2.1` to `2.1.0`, because Deno images are tagged only with full versions. */
@@ -59,7 +59,8 @@ export const deno: Detect = async (folder, overrides) => {
   const packageText = (await read('package.json')) ?? ''
   const tasks = { ...config.safeParse(tryParseJsonc(packageText)).data?.scripts, ...denoConfig?.tasks }
   const entry = await findEntry(folder)
-  // Node.js projects can contain Deno files too, for publishing to JSR or for edge functions.
+  // Node.js projects can contain Deno files too, for publishing to JSR or for edge functions. If there is a
+  // Node.js lockfile, the app therefore counts as a Deno app only if its start command runs Deno.
   const isDeno = [...paths].some((path) =>
     /^(?:package-lock\.json|pnpm-lock\.yaml|yarn\.lock|bun\.lockb?)$/.test(path),
   )
@@ -79,8 +80,8 @@ export const deno: Detect = async (folder, overrides) => {
       LATEST_VERSION,
   )
   const build = overrides.build ?? (tasks['build'] === undefined ? '' : 'deno task build')
-  // If the project is a workspace, copy all files before installing, because the install needs every member
-  // package. On Deno 1, skip the install step, because Deno 1 installs only the modules that the app imports.
+  // In a workspace, copy all files before `deno install`, because the command needs every member package.
+  // Deno 1 gets no install step, because it downloads modules when they are imported.
   const needsAllFiles = /"(?:workspaces?|links|patch)"\s*:|"vendor"\s*:\s*true/.test(`${text}${packageText}`)
   const manifestFiles = [file ?? '', 'deno.lock', 'package.json', '.npmrc', importMap].filter((name) =>
     paths.has(name),
@@ -176,7 +177,7 @@ async function findStartCommand(
   )
   if (name !== undefined) {
     const command = tasks[name] ?? ''
-    // Bypass the task runner so that the app receives the stop signal directly.
+    // Run a simple command without `deno task`, so that the app receives the stop signal directly.
     const isDirect = /^deno (?:run|serve)(?: [\w./=:,-]+)+$/.test(command)
     return { start: isDirect ? command : `deno task ${name}`, because: `the task "${name}"` }
   }

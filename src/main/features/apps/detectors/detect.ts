@@ -7,7 +7,7 @@ export interface AppFolder {
   readonly paths: ReadonlySet<string>
   /** Returns null if the file does not exist. */
   readonly read: (path: string) => Promise<string | null>
-  /** If set, the workspace is the build context instead of this folder. */
+  /** The monorepo that contains this folder, if any. Its root is then used as the build context. */
   readonly workspace?: Workspace
 }
 
@@ -17,7 +17,7 @@ export interface Workspace extends AppFolder {
   readonly place: string
 }
 
-/** @param prefix the subfolder, with a trailing `/` */
+/** `prefix` is the path of the subfolder and must end with `/`. */
 export const subfolderOf = ({ paths, read }: AppFolder, prefix: string): AppFolder => ({
   paths: new Set(
     [...paths].filter((path) => path.startsWith(prefix)).map((path) => path.slice(prefix.length)),
@@ -51,7 +51,7 @@ export const outsideFolderError = (path: string): AppError =>
     hint: 'Enter the root folder of the workspace or solution, and select the app in the build command.',
   })
 
-/** Reads the pinned version from the language's version file, falling back to asdf and mise. */
+/** Reads a language version from a file such as `.ruby-version`, or from the asdf or mise configuration. */
 export async function readPinnedVersion(
   { read }: AppFolder,
   tool: string,
@@ -82,9 +82,9 @@ export const lines = (...all: ReadonlyArray<string | false>): string =>
   `${all.filter((line) => line !== false && line !== '').join('\n')}\n`
 
 /**
- * Builds a RUN instruction for a command from the user or the repository. Uses the exec form if Docker would
- * otherwise interpret part of it as a flag, a heredoc or a line continuation.
- * @param caches cache mounts, which persist on the node between builds and are not part of the image
+ * Builds a RUN instruction for a shell command. If Docker could mistake part of the command for Dockerfile
+ * syntax (a flag, a heredoc or a line continuation), the exec form is used.
+ * @param caches the folders to mount as caches. They persist between builds and are not part of the image.
  */
 export function run(command: string, ...caches: readonly string[]): string {
   const mounts = caches.map((target) => `--mount=type=cache,target=${target} `).join('')

@@ -22,15 +22,15 @@ interface Project {
   readonly path: string
   /** The project file, with XML comments removed. */
   readonly text: string
-  /** Paths from its ProjectReference elements. */
+  /** The paths of the projects that this project references. */
   readonly references: readonly string[]
 }
 
 export const dotnet: Detect = async (folder, overrides) => {
   const { paths } = folder
   const hasRootProject = [...paths].some((path) => /^[^/]+\.(?:slnx?|[cf]sproj|vbproj)$/.test(path))
-  // If the app is written in another language, a .NET project in a subfolder is probably a client library or a
-  // sample.
+  // If the app is written in another language, a .NET project in a subfolder is probably a client library or
+  // a sample.
   const hasOtherLanguage = ['package.json', 'pyproject.toml', 'requirements.txt'].some((file) =>
     paths.has(file),
   )
@@ -69,12 +69,13 @@ export const dotnet: Detect = async (folder, overrides) => {
   const version = overrides.version ?? releases.toSorted((a, b) => Number(b) - Number(a))[0] ?? LATEST_VERSION
   const flags = [
     targets.includes(';') ? ` -f net${version}` : '',
-    // The SDK image has no linker, which AOT publishing needs.
+    // Disable ahead-of-time compilation, because it needs a linker that the SDK image does not include.
     findProperty(settings, 'PublishAot') === 'true' ? ' -p:PublishAot=false' : '',
   ].join('')
   const build = overrides.build || `dotnet publish ${quoted(project.path)} -c Release -o /out${flags}`
   const sdk = await sdkOf(folder, version)
-  // Run `dotnet --version` outside /src to get the image's SDK version without global.json interfering.
+  // Replace the SDK version in global.json with the version in the image. `dotnet --version` runs outside
+  // /src, because it fails in a folder whose global.json requires a different SDK.
   const overrideSdkSteps =
     sdk.replaces === undefined
       ? []
@@ -82,7 +83,8 @@ export const dotnet: Detect = async (folder, overrides) => {
   const buildSteps = [
     `FROM mcr.microsoft.com/dotnet/sdk:${sdk.tag} AS build`,
     'WORKDIR /src',
-    // Node.js needs a library that the image lacks.
+    // If the project builds a frontend, add Node.js. It needs libatomic1, which the SDK image does not
+    // include.
     ...(/\bnpm |\.esproj\b/.test(project.text)
       ? [aptInstall(['libatomic1']), ...(await addNodeRuntime(folder))]
       : []),
@@ -136,7 +138,7 @@ export const dotnet: Detect = async (folder, overrides) => {
 /** Files that `dotnet restore` reads in addition to the project files. */
 const sharedBuildFiles = /(?:^|\/)(?:global\.json|nuget\.config|[^/]+\.(?:props|targets))$/i
 
-/** Excludes build output and paths with characters that are special to a shell or a Dockerfile. */
+/** Returns false for build output, and for paths that would need escaping in a shell or a Dockerfile. */
 const isSafePath = (path: string): boolean =>
   /^[\p{L}\w.][\p{L}\p{M}\w ./-]*$/u.test(path) && !/(?:^|\/)(?:bin|obj|node_modules)\//.test(path)
 const quoted = (path: string): string => (/^[\w./-]+$/.test(path) ? path : `"${path}"`)
@@ -144,7 +146,7 @@ const quoted = (path: string): string => (/^[\w./-]+$/.test(path) ? path : `"${p
 const readXml = async ({ read }: AppFolder, path: string): Promise<string> =>
   ((await read(path)) ?? '').replaceAll(/<!--[\s\S]*?-->/g, '')
 
-/** @param texts in order of precedence */
+/** Reads an MSBuild property from the first file in `texts` that defines it. */
 const findProperty = (texts: readonly string[], name: string): string | undefined =>
   new RegExp(String.raw`<${name}(?:\s[^>]*)?>([^<]*)<`).exec(texts.join('\n'))?.[1]?.trim()
 
@@ -167,7 +169,10 @@ const isWeb = ({ text }: Project): boolean => /["']Microsoft\.NET\.Sdk\.Web["'/]
 const isBlazorWasm = ({ text }: Project): boolean =>
   /["']Microsoft\.NET\.Sdk\.BlazorWebAssembly["'/]/i.test(text)
 
-/** Returns runnable projects, most likely first. Prefers web projects, then Blazor WebAssembly, then executables. */
+/**
+ * Returns runnable projects, most likely first. Prefers web projects, then Blazor WebAssembly, then
+ * executables.
+ */
 function findRunnableProjects(projects: readonly Project[]): Project[] {
   const candidates = projects.filter(
     ({ path, text }) =>
@@ -192,7 +197,7 @@ function withReferences(project: Project, projects: readonly Project[]): Project
   return [...requiredProjects]
 }
 
-/** One COPY for each folder. */
+/** Generates one COPY instruction per folder, so that the folder structure is preserved. */
 const copyInstructions = (paths: readonly string[]): string[] =>
   [...Map.groupBy(paths, (path) => posix.dirname(path))].map(([folder, files]) => {
     const args = [...files, `${folder}/`]
@@ -204,8 +209,8 @@ const globalJson = z.object({
 })
 
 /**
- * Chooses the tag of the SDK image. If the result includes `replaces`, the build must override that SDK
- * version in global.json.
+ * Chooses the tag of the SDK image. If the image may not contain the SDK version that global.json requires,
+ * that version is returned as `replaces`, and the build must replace it in global.json.
  */
 async function sdkOf({ read }: AppFolder, runtime: string): Promise<{ tag: string; replaces?: string }> {
   const sdk = globalJson.safeParse(tryParseJsonc((await read('global.json')) ?? '')).data?.sdk

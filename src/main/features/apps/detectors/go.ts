@@ -1,4 +1,4 @@
-// Detects Go apps and builds a single binary into a small image.
+// Detects Go apps. The generated Dockerfile builds a single binary and copies it into a small image.
 import {
   copyRuntimeFolders,
   lines,
@@ -20,7 +20,8 @@ export const go: Detect = async (folder, overrides) => {
   const workspace = await read('go.work')
   if (module === null && workspace === null) return null
   const declaredVersion = /^go (\d+\.\d+)/m.exec(module ?? workspace ?? '')?.[1]
-  // Since Go 1.21, newer toolchains preserve the behavior of the version declared in go.mod.
+  // Build projects for Go 1.20 or older with the latest toolchain. This is safe, because toolchains since
+  // Go 1.21 preserve the behavior of the version declared in go.mod.
   const version =
     overrides.version ??
     (declaredVersion === undefined || findNewestVersion(`>=${declaredVersion}`, ['1.20']) === '1.20'

@@ -117,7 +117,7 @@ async function detectGradle({ paths, read }: AppFolder): Promise<BuildTool | nul
       /(?:JavaLanguageVersion\.of\(|JavaVersion\.VERSION_(?:1_)?|jvmToolchain\(|sourceCompatibility\s*=\s*['"]?(?:1\.)?)(\d+)/,
     ),
     image: (version) =>
-      // Gradle 8 supports Java only up to version 24.
+      // Java 25 and later need Gradle 9, because Gradle 8 supports only versions up to Java 24.
       hasWrapper
         ? `eclipse-temurin:${version}-jdk`
         : `gradle:${Number.parseInt(version, 10) < 25 ? 8 : 9}-jdk${version}`,

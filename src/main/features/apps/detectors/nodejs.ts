@@ -115,7 +115,8 @@ export const nodejs: Detect = async (folder, overrides) => {
   const scriptOf = (name: string): string => `${manager.name} run ${name}`
   const build = overrides.build ?? (buildScript === undefined ? '' : scriptOf(buildScript))
 
-  // Install scripts and workspaces need the rest of the source files.
+  // Normally, only the package files are copied before the install, so that the layer stays cached. Install
+  // scripts, workspaces and local packages need all source files to be copied first.
   const needsAllFiles =
     manifest.workspaces !== undefined ||
     root.paths.has('pnpm-workspace.yaml') ||
@@ -144,7 +145,7 @@ export const nodejs: Detect = async (folder, overrides) => {
     !needsAllFiles && 'COPY . .',
     ...dependencyFolders.map((each) => run(`cd ${each} && ${scriptOf('build')}`)),
     workspace !== undefined && `WORKDIR /app/${memberPath.slice(0, -1)}`,
-    // This makes SvelteKit's adapter-auto choose the Node.js adapter.
+    // SvelteKit's adapter-auto builds a Node.js server when it detects Google Cloud, so pretend to run there.
     '@sveltejs/adapter-auto' in packages && 'ENV GCP_BUILDPACKS=1',
     build !== '' && run(build, ...(framework?.name === 'next' ? [`/app/${memberPath}.next/cache`] : [])),
   ]
@@ -219,7 +220,7 @@ export async function installNodePackages(folder: AppFolder): Promise<string[]> 
   return text === null ? [] : [run(manager.install, ...manager.caches)]
 }
 
-/** Prefers the version in .nvmrc or .node-version, as long as `engines` allows it. */
+/** Uses the version in .nvmrc or .node-version, unless it conflicts with `engines` in package.json. */
 async function detectVersion(
   folders: readonly AppFolder[],
   engines: string | undefined,
@@ -291,8 +292,9 @@ interface PackageManager {
 }
 
 /**
- * Detects the package manager from the lock file. Corepack is not used, because Node 25 dropped it and old
- * versions reject current package signatures.
+ * Detects the package manager from the lock file. The package manager is installed with npm instead of
+ * Corepack, because Node.js 25 no longer includes Corepack and old Corepack versions reject current
+ * signatures.
  */
 async function detectPackageManager(
   { paths, read }: AppFolder,
@@ -305,8 +307,8 @@ async function detectPackageManager(
   if (pnpmLock !== null || wanted?.[1] === 'pnpm') {
     const format = /^lockfileVersion: '?(\d+)/m.exec(pnpmLock ?? '')?.[1]
     const version = versionOf('pnpm') ?? (format === '5' ? '7' : format === '6' ? '8' : '10')
-    // pnpm 10 runs install scripts only for approved packages. A project that uses an older pnpm may have no
-    // approval list, but its lock file has the same format.
+    // pnpm 10 runs install scripts only for packages on an approval list. A project written for pnpm 9 has no
+    // such list, but its lock file looks the same. If there is no list, allow all install scripts.
     const hasApprovalList = /BuiltDependencies|allowBuilds/i.test(
       `${JSON.stringify(pnpm)}${await read('pnpm-workspace.yaml')}`,
     )
@@ -336,8 +338,8 @@ async function detectPackageManager(
           : 'yarn install --immutable'
     // Before Yarn 4, `workspaces focus` needs a plugin.
     const canFocus = !isClassic && Number.parseInt(versionOf('yarn') ?? (hasBundledYarn ? '' : '4'), 10) >= 4
-    // Images up to Node.js 25 include Yarn 1. If the repository contains its own Yarn release, Yarn 1 runs that
-    // release.
+    // Yarn 1 also works for a repository that bundles a newer Yarn release, because it delegates to that
+    // release. Images up to Node.js 25 already include Yarn 1.
     const classicYarnSetup = hasYarn ? '' : 'npm install -g yarn@1'
     return {
       name: 'yarn',
@@ -348,7 +350,8 @@ async function detectPackageManager(
           : `npm install -g --force @yarnpkg/cli-dist@${versionOf('yarn') ?? '4'}`,
       install,
       installOne: (member) => (canFocus ? `yarn workspaces focus ${member} ${name}`.trimEnd() : install),
-      // No cache mount for Yarn 2 and later, which may load packages from the cache at runtime.
+      // Yarn 2 and later may load packages from the cache at runtime, so their cache must be part of the
+      // image.
       caches: isClassic ? ['/usr/local/share/.cache/yarn'] : [],
     }
   }
@@ -387,8 +390,8 @@ async function findStartCommand(
     (name) =>
       scripts[name] !== undefined &&
       !devServerCommands.test(scripts[name]) &&
-      // The start script of a static site usually starts a preview server. Use the script only if it runs a server
-      // file.
+      // The start script of a static site usually starts a preview server. Use the script only if it runs a
+      // server file.
       (framework?.pages === undefined || runsFile.test(scripts[name])),
   )
   if (script !== undefined) {
@@ -448,8 +451,8 @@ function findAngularOutputFolder(text: string | null): string {
     /"outputPath"\s*:\s*(?:"([\w./-]+)"|\{([^}]*)\})/.exec(text ?? '') ?? []
   const path = plain ?? /"base"\s*:\s*"([\w./-]+)"/.exec(outputOptions)?.[1] ?? `dist/${name}`
   const browser = /"browser"\s*:\s*"([\w./-]*)"/.exec(outputOptions)?.[1] ?? 'browser'
-  // Angular's application builder writes browser and server output to separate subfolders. Match the "builder" key,
-  // because other settings also end in ":application".
+  // Angular's "application" builder writes the static files to a subfolder. The pattern includes the
+  // "builder" key, because other values in angular.json also end in ":application".
   const isApplicationBuilder = /"builder"\s*:\s*"[^"]*:application"/.test(text ?? '')
   return isApplicationBuilder && browser !== '' ? `${path}/${browser}` : path
 }

@@ -4,7 +4,9 @@ import { aptInstall, lines, findNewestVersion, run, cmdInstruction, type Detect 
 
 const releases = ['8.4', '8.3', '8.2', '8.1', '8.0', '7.4'] as const
 
-/** Extensions that the image lacks, with the Debian packages needed to compile them. */
+/**
+ * PHP extensions that are not in the official image, mapped to the Debian packages needed to compile them.
+ */
 const extensions: Readonly<Record<string, readonly string[]>> = {
   bcmath: [],
   calendar: [],

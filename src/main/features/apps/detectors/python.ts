@@ -12,7 +12,7 @@ import {
 
 const releases = ['3.13', '3.12', '3.11', '3.10', '3.9'] as const
 
-/** Debian packages needed by specific Python packages. Most others ship self-contained wheels. */
+/** Debian packages that certain Python packages depend on. Most Python packages need none. */
 const systemPackages: ReadonlyArray<readonly [RegExp, readonly string[]]> = [
   [/\bpsycopg2?\b(?!-binary|\[binary)/, ['gcc', 'libc6-dev', 'libpq-dev']],
   [/\bmysqlclient\b/, ['gcc', 'libc6-dev', 'default-libmysqlclient-dev', 'pkg-config']],
@@ -37,7 +37,7 @@ export const python: Detect = async (folder, overrides) => {
     !paths.has('manage.py')
   )
     return null
-  // uv accepts only the exact pinned version.
+  // For uv projects, include the patch version, because uv requires exactly the pinned Python version.
   const release = paths.has('uv.lock') ? /\d+(?:\.\d+)+/ : /\d+\.\d+/
   const pinnedVersion = release.exec(
     (await read('.python-version')) ?? (await read('runtime.txt')) ?? '',
@@ -53,7 +53,8 @@ export const python: Detect = async (folder, overrides) => {
     .replaceAll(/#.*$/gm, '')
     .toLowerCase()
   const aptPackages = systemPackages.flatMap(([test, packages]) => (test.test(dependencies) ? packages : []))
-  // Install git if the app calls it. Many apps run git at startup to get their version, and crash if it is missing.
+  // Install git if the app calls it. Many apps run git at startup to get their version, and crash if it is
+  // missing.
   const texts = await readSources(folder, isAppSource)
   if (texts.some(([, text]) => /['"]git(?: (?:describe|log|rev-parse|show)\b|['"], ?['"])/.test(text)))
     aptPackages.push('git')
@@ -95,7 +96,9 @@ export const python: Detect = async (folder, overrides) => {
   }
 }
 
-/** Whether Pipfile.lock matches the Pipfile's packages and pinned versions. pipenv rejects a stale lock file. */
+/**
+ * Whether Pipfile.lock matches the Pipfile's packages and pinned versions. pipenv rejects a stale lock file.
+ */
 function isLockCurrent(pipfile: string, lock: string): boolean {
   const packages = /^\[packages\]\s*$([\s\S]*?)(?=^\[|$(?![\s\S]))/m.exec(pipfile)?.[1] ?? ''
   const locked = lock.toLowerCase().replaceAll('_', '-')
@@ -109,7 +112,7 @@ function isLockCurrent(pipfile: string, lock: string): boolean {
 
 /**
  * Installs dependencies before copying the source, so that their layer stays cached.
- * @param server the name of a server package to install in addition, or an empty string for none
+ * @param server an extra package to install, such as gunicorn, or an empty string
  */
 function installSteps(
   { paths }: AppFolder,
@@ -155,7 +158,8 @@ function installSteps(
       'COPY . .',
     ]
   if (requirements !== null) {
-    // `-r base.txt`, `-e .` and `./library` refer to other files in the repository.
+    // Copy all files first if requirements.txt refers to other files, as in `-r base.txt`, `-e .` or
+    // `./library`.
     const needsAllFiles = /^\s*(?:-[rce]\b|--requirement|--constraint|--editable|\.)/m.test(requirements)
     const packages = pip('-r requirements.txt')
     return needsAllFiles

@@ -45,7 +45,7 @@ export const ruby: Detect = async (folder, overrides) => {
   const start = overrides.start || app.start
   const port = overrides.port ?? 3000
   const hasNode = isRails && gems.some((name) => nodeGems.test(name))
-  // The Gemfile may load other files or refer to gems inside the repository.
+  // Copy all files before `bundle install` if the Gemfile loads other files or uses gems in the repository.
   const needsAllFiles =
     /\b(?:gemspec|eval_gemfile|require_relative|instance_eval)\b|\bpath(?::| *=>| +['"])/.test(gemfile) ||
     [...paths].some((path) => path.startsWith('vendor/cache/'))
@@ -69,7 +69,8 @@ export const ruby: Detect = async (folder, overrides) => {
       needsAllFiles ? 'COPY . .' : `COPY ${manifestFiles.join(' ')} ./`,
       'RUN bundle install',
       !needsAllFiles && 'COPY . .',
-      // Add Puma, because Ruby 3 bundles no web server. Do this after the COPY, which would overwrite the Gemfile.
+      // Add Puma, because Ruby 3 bundles no web server. Do this after the COPY, which would overwrite the
+      // Gemfile.
       !hasServer && 'RUN bundle add puma',
       ...(hasNode ? await installNodePackages(folder) : []),
       build !== '' && run(build),
@@ -85,7 +86,7 @@ export const ruby: Detect = async (folder, overrides) => {
 const packagesOf = (gem: string): readonly string[] =>
   Object.hasOwn(systemPackages, gem) ? (systemPackages[gem] ?? []) : []
 
-/** Rails does not start in production without one of these variables. */
+/** Returns the name of the secret key variable that Rails requires in production. */
 const railsKeyVariable = ({ paths }: AppFolder): string =>
   paths.has('config/credentials.yml.enc') || paths.has('config/credentials/production.yml.enc')
     ? 'RAILS_MASTER_KEY'

@@ -28,7 +28,10 @@ const frameworks = [
   ['tiny_http', 'Rust'],
 ] as const
 
-/** Extra Debian packages for building and running, selected by patterns in the Cargo files. */
+/**
+ * If a pattern matches the Cargo files, its Debian packages are added to the build image or the runtime
+ * image.
+ */
 const systemPackages: ReadonlyArray<readonly [RegExp, build: readonly string[], run: readonly string[]]> = [
   [/\b(?:prost|tonic)-build\b/, ['protobuf-compiler'], []],
   [/"cmake"/, ['cmake'], []],
@@ -54,9 +57,9 @@ export const rust: Detect = async (folder, overrides) => {
 
   const toolchain = (await read('rust-toolchain.toml')) ?? (await read('rust-toolchain'))
   const channel = /^\s*(?:channel\s*=\s*["'])?(\d+\.\d+(?:\.\d+)?|nightly|beta)/m.exec(toolchain ?? '')?.[1]
-  // rustup downloads these channels automatically.
+  // Nightly and beta do not affect the image tag, because rustup downloads them during the build.
   const isUnstable = channel === 'nightly' || channel === 'beta'
-  // `rust-version` is ignored because it is only the minimum supported version.
+  // `rust-version` in Cargo.toml is ignored, because it is only the minimum supported version.
   const version =
     overrides.version ??
     (isUnstable ? undefined : channel) ??
@@ -120,7 +123,7 @@ export const rust: Detect = async (folder, overrides) => {
   }
 }
 
-/** The runtime image must match the build image's Debian release. Older Rust images use older releases. */
+/** Returns the Debian release that a Rust image is based on. The runtime image must use the same release. */
 function debianOf(version: string): string {
   const minor = Number(/^1\.(\d+)/.exec(version)?.[1] ?? Infinity)
   return minor >= 90 ? 'trixie' : minor >= 72 ? 'bookworm' : 'bullseye'

@@ -3,7 +3,7 @@ import { pinnedImage } from '../../../../shared/imageTags.ts'
 import { lines, type Detect } from './detect.ts'
 
 /**
- * @param from the COPY source of the site's files
+ * @param from the source argument of the COPY instruction for the site's files
  * @param kind `app` means a single-page app. For such an app, nginx serves index.html for unknown paths,
  * unless the build produced a 404 page.
  */
