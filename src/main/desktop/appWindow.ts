@@ -86,7 +86,8 @@ export class AppWindow {
 
   /**
    * Asks whether to discard unsaved changes. Electron needs a synchronous answer, but a synchronous dialog would
-   * block the main process. So the unload is blocked first, and the close or reload is repeated if the user confirms.
+   * block the main process. The unload is therefore always blocked at first. If the user confirms, this method
+   * closes or reloads the window.
    */
   async #confirmDiscard(): Promise<void> {
     const choice = await showMessage(this.native, {
@@ -105,7 +106,8 @@ export class AppWindow {
     const choice = await showMessage(this.native, {
       type: 'error',
       message: reason === 'oom' ? 'This window ran out of memory' : 'This window crashed',
-      detail: 'Operations, rules and terminals are still running. Unsaved changes in this window are lost.',
+      detail:
+        'Operations, automation rules and terminals are still running. Unsaved changes in this window are lost.',
       buttons: { reload: 'Reload', close: 'Close Window' },
     })
     if (this.native.isDestroyed()) return

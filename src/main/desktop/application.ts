@@ -35,7 +35,7 @@ export async function openApplication(
     keychainSecrets(safeStorage, platform),
     loginShellEnvironment({ platform, env }),
   ])
-  // Switch to the display name. Until now, the app name had to match the keychain entry (see index.ts).
+  // Set the display name only now, because Electron uses the app name to find the keychain entry (see index.ts).
   app.setName('Swarmdeck')
   Object.assign(env, shellEnv)
   const caller: Caller = { via: 'desktop', user: osUser(env) }

@@ -54,7 +54,8 @@ export function createCommands({ application, windows, tray, options, dataDir }:
     canCheckForUpdates: releasePage !== null,
   })
   const openLog = async (): Promise<void> => {
-    // Not awaited, because `openPath` never settles on Linux. It fails if no program is associated with .log files.
+    // Do not await `openPath`, because it never resolves on Linux. If no program is associated with .log files,
+    // show the file in the file manager instead.
     void shell.openPath(logFile).then((failure) => failure !== '' && shell.showItemInFolder(logFile))
   }
   const copyDiagnostics = async (): Promise<void> => {

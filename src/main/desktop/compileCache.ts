@@ -21,13 +21,14 @@ interface CompileCacheOptions {
  * exits.
  */
 export function startCompileCache({ folder, entryFile, platform, env }: CompileCacheOptions): void {
-  // No cache on macOS: keychain access relies on the app's signature, which does not cover cached bytecode.
+  // Skip the cache on macOS. Cached bytecode is not covered by the app's signature, so a modified cache could
+  // run with the app's keychain access.
   if (platform === 'darwin') return
   // No cache for an AppImage: it is mounted at a new path on every start, and Node caches modules by path.
   if (env.APPIMAGE !== undefined) return
   try {
     const buildFolder = join(folder, hash('sha256', entryFile + readFileSync(entryFile, 'utf8')).slice(0, 16))
-    // Node never deletes the entries of earlier builds.
+    // If this is a new build, delete the caches of earlier builds. Node never deletes them itself.
     if (!existsSync(buildFolder)) rmSync(folder, { recursive: true, force: true })
     enableCompileCache(buildFolder)
   } catch {

@@ -8,7 +8,7 @@ import type { Windows } from './windows.ts'
 
 /** @returns a function that shows a saved download in the file manager */
 export function handleDownloads(windows: Windows): (id: string) => void {
-  /** Pages get an ID instead of the path, so they cannot reveal other files. */
+  /** Paths by download ID. The page only gets the ID, so it cannot show arbitrary files in the file manager. */
   const savedPaths = new Map<string, string>()
   session.defaultSession.on('will-download', (_event, item, contents) => {
     item.setSaveDialogOptions({

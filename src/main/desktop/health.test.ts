@@ -51,21 +51,21 @@ it('shows the worst cluster, and lists it first', () => {
   expect(summary.clusters.map(({ id }) => id)).toEqual(['b', 'c', 'a'])
 })
 
-it('does not report health for a cluster that it cannot see', () => {
+it('does not show a cluster as healthy if its state is unknown', () => {
   const healthy = cluster('a', 'healthy')
   expect(summarizeHealth([healthy, cluster('b', 'healthy', links.failed)]).worst).toBe('critical')
   expect(summarizeHealth([healthy, cluster('b', null, links.connecting)]).worst).toBe('unknown')
   expect(summarizeHealth([])).toMatchObject({ worst: 'unknown', headline: 'No clusters' })
 })
 
-it('does not blame a cluster while this computer is offline', () => {
+it('does not show a cluster as failing while this computer is offline', () => {
   const link = { ...links.failed, error: { ...links.failed.error, details: { offline: true } } }
   expect(summarizeHealth([cluster('local', 'healthy'), cluster('remote', 'healthy', link)]).worst).toBe(
     'unknown',
   )
 })
 
-it('ignores the demo and disconnected clusters, unless there is no other', () => {
+it('ignores the demo and disconnected clusters, unless there are no other clusters', () => {
   const others = [cluster('demo', 'degraded'), cluster('old', null, links.idle)]
   expect(summarizeHealth([...others, cluster('a', 'healthy'), cluster('b', 'healthy')])).toMatchObject({
     worst: 'healthy',

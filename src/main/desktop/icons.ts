@@ -25,7 +25,7 @@ const strokes =
       return Math.hypot(x - x1 - along * dx, y - y1 - along * dy) <= 1
     })
 
-/** Each state has its own glyph, so that color is never the only difference. */
+/** Each state has its own symbol, so that users do not need to rely on color to tell the states apart. */
 const HEALTH_STYLES: Readonly<Record<Health, { readonly color: Color; readonly glyph: Shape }>> = {
   healthy: { color: [14, 140, 134], glyph: strokes([5, 8.2, 7.2, 10.4], [7.2, 10.4, 11, 5.8]) },
   degraded: { color: [217, 130, 0], glyph: strokes([8, 4.4, 8, 8.4], [8, 11.4, 8, 11.6]) },

@@ -1,5 +1,5 @@
-// Implements a window's IPC transport in the main process. The page sends a session ID with each frame, and
-// a new ID starts a new transport. The page uses a new ID after a reload or after its transport was closed.
+// The main-process side of a window's IPC transport. The page sends a session ID with each message, and a new
+// ID starts a new transport. The page picks a new ID after a reload or after its transport was closed.
 import { ipcMain, type IpcMainEvent, type WebContents } from 'electron'
 import { TransportListeners, type RpcTransport } from '../../shared/rpc/transport.ts'
 import type { Log } from '../core/deps.ts'
@@ -11,7 +11,7 @@ const CLOSED_CHANNEL = 'swarmdeck:closed'
 interface Session {
   readonly id: string
   readonly listeners: TransportListeners
-  /** Resolves once the application handles requests on this transport. The page may finish loading before that. */
+  /** Resolves once the backend is ready for requests. Messages that the page sends earlier wait for this. */
   readonly served: Promise<void>
 }
 
@@ -64,7 +64,7 @@ export function acceptIpcTransports(
     void served.then(() => listeners.emitMessage(frame))
   }
 
-  // Each window adds a listener, so there is no sensible limit.
+  // Disable the max listeners warning, because each window adds a listener.
   ipcMain.setMaxListeners(0).on(FRAME_CHANNEL, receive)
   contents.on('did-navigate', () => close('the page was left'))
   contents.on('render-process-gone', () => close('the page crashed'))

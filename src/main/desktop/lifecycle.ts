@@ -41,9 +41,8 @@ export class Lifecycle {
       event.preventDefault()
       this.#ask(() => this.#confirmQuit())
     })
-    // Exit without confirmation on a signal or system shutdown. Electron's own signal handlers would kill the
-    // process on a second signal. Registering these handlers after the app is ready replaces Electron's
-    // handlers.
+    // Exit without confirmation on a signal or system shutdown. These handlers must be registered after the app
+    // is ready, so that they replace Electron's handlers, which would kill the process on a second signal.
     for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP']) process.on(signal, () => this.#exitNow())
     powerMonitor.on('shutdown', (event?: Electron.Event) => {
       event?.preventDefault()
@@ -68,7 +67,7 @@ export class Lifecycle {
   requestClose(window: AppWindow): void {
     // Ignore windows that are closing, because the taskbar's "Close all windows" closes them all at the same time.
     const isLast = this.#deps.windows.all.every((other) => other === window || other.isClosing)
-    // On macOS, an app stays in the Dock without a window.
+    // On macOS, closing the last window does not quit the app, so no confirmation is needed.
     if (!isLast || process.platform === 'darwin') void window.close()
     else this.#ask(() => this.#closeLastWindow(window))
   }
@@ -168,8 +167,8 @@ export class Lifecycle {
 }
 
 /**
- * Returns the start of a sentence that describes the background work that quitting would stop. Returns null
- * if no background work is running.
+ * Describes the background work that quitting would stop, as in "Swarmdeck runs your rules". The caller
+ * completes the sentence. Returns null if there is no background work.
  */
 function describeBackgroundWork({ enabledRules, monitoredClusters }: AppStatus): string | null {
   const backgroundWork = [

@@ -42,7 +42,7 @@ describe('Linux', () => {
     )
   })
 
-  it('is off if the desktop has disabled the entry, or if the entry starts another copy', () => {
+  it('is off if the desktop has disabled the entry, or if the entry starts another installation', () => {
     loginItem({}).setEnabled(true)
     expect(loginItem({ executable: '/moved' }).isEnabled()).toBe(false)
     writeFileSync(entry(), 'Hidden=true\n', { flag: 'a' })
@@ -106,7 +106,7 @@ describe('macOS', () => {
     )
   })
 
-  it('refuses a custom data folder, because login items get no arguments', () => {
+  it('rejects a custom data folder, because login items cannot have arguments', () => {
     const item = loginItem({ platform: 'darwin', app: appWith('enabled'), args: ['--data=/other'] })
     expect(() => item.setEnabled(true)).toThrow('cannot pass arguments')
   })

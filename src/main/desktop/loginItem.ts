@@ -60,7 +60,7 @@ function windowsItem({ app, executable, args }: LoginItemDeps): LoginItem {
   return {
     isEnabled() {
       const settings = app.getLoginItemSettings(command)
-      // The entry still exists if the user has disabled it in Task Manager.
+      // `openAtLogin` stays true if the user disables the entry in Task Manager, so check both flags.
       return settings.openAtLogin && settings.executableWillLaunchAtLogin
     },
     setEnabled: (openAtLogin) => app.setLoginItemSettings({ ...command, openAtLogin }),

@@ -27,7 +27,7 @@ it('offers the same commands on every platform, each with its own shortcut', () 
   }
 })
 
-it('follows the conventions of macOS, where Option with an arrow moves the cursor by words', () => {
+it('uses macOS shortcuts, because Option+Arrow is reserved for moving the cursor there', () => {
   const items = itemsOf('darwin')
   const appMenu = items.filter(({ menu }) => menu === 'Swarmdeck').flatMap(({ label }) => label ?? [])
   expect(appMenu).toEqual([

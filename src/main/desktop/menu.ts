@@ -86,7 +86,7 @@ export function applicationMenuTemplate(platform: NodeJS.Platform, actions: Menu
   ]
 }
 
-/** @param openLink null unless the pointer is on a link within the app */
+/** @param openLink opens the clicked link in a new window. Null unless the user clicked an in-app link. */
 export function contextMenuTemplate(
   { isEditable, selectionText }: Pick<ContextMenuParams, 'isEditable' | 'selectionText'>,
   openLink: (() => void) | null,

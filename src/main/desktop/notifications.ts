@@ -27,7 +27,8 @@ export function createNotifier(windows: Windows, log: Log): (notice: Notice, onC
   }
 
   return (notice, onClick) => {
-    // No notification is needed while a window has focus. On Linux, a minimized window can keep the focus.
+    // No notification is needed while the user can see a focused window. On Linux, a minimized window can keep
+    // the focus, so check that too.
     if (BrowserWindow.getFocusedWindow()?.isMinimized() === false) return
     if (!Notification.isSupported()) return reportRefusal(notice, '')
     const notification = new Notification({ title: notice.title, body: notice.body })

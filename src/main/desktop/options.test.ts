@@ -2,7 +2,7 @@ import { resolve } from 'node:path'
 import { expect, it } from 'vitest'
 import { readDesktopOptions, getCliOutput } from './options.ts'
 
-it('finds its own switches among those of Chromium', () => {
+it('reads its own flags and ignores Chromium’s flags', () => {
   const args = ['/usr/bin/electron', '.', '--no-sandbox', '--data', 'profile', '--demo', '--disable-gpu']
   expect(readDesktopOptions(args)).toEqual({ dataDir: resolve('profile'), demo: true, hidden: false })
   expect(readDesktopOptions(['x', '--data=/p', '--hidden'])).toEqual({

@@ -1,4 +1,4 @@
-// The command line of the desktop app. Chromium and Electron add switches of their own, so unknown ones are ignored.
+// Parses the desktop app's command line. Unknown flags are ignored, because Chromium and Electron add their own.
 import { resolve } from 'node:path'
 import { z } from 'zod'
 

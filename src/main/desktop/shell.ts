@@ -31,8 +31,8 @@ interface ShellOptions {
 /** Rejects if the application cannot start. */
 export async function startShell({ options, dataDir, outDir }: ShellOptions): Promise<void> {
   const log = openLog(dataDir)
-  // Only log errors that occur outside a request, such as a socket that closes twice. Crashing would
-  // disconnect every cluster.
+  // Log uncaught errors, such as a socket that closes twice, instead of crashing. A crash would disconnect
+  // every cluster.
   process.on('unhandledRejection', (error) => log('error', 'Unhandled rejection', { error }))
   process.on('uncaughtException', (error) => log('error', 'Uncaught exception', { error }))
   log('info', 'The desktop app started', { version, electron: process.versions.electron })

@@ -1,5 +1,5 @@
-// `fetch` over Chromium's network stack, which knows the system's proxy and certificates. The rest of the application is written
-// against Node's `fetch`, so this adapter hides the differences.
+// Implements `fetch` on Chromium's network stack, which uses the system's proxy settings and certificates.
+// The rest of the application expects Node's `fetch`, so this adapter hides the differences.
 import type { Readable } from 'node:stream'
 import { net } from 'electron'
 
@@ -77,8 +77,8 @@ async function send(
         name,
         [value].flat().join(', '),
       ])
-      // This code can throw, for example if the status is above 599. Catch the exception and reject the request,
-      // so that it does not go unhandled.
+      // The Response constructor throws for some responses, such as a status above 599. Reject the request in
+      // that case, instead of causing an uncaught exception.
       try {
         const stream = hasBody ? toWebStream(content, abort, signal) : null
         resolve({

@@ -52,7 +52,7 @@ async function hasXEmbedTray(env: NodeJS.ProcessEnv): Promise<boolean> {
   socket.on('error', () => {})
   try {
     const scheme = Buffer.from(cookie.length > 0 ? COOKIE_SCHEME : '')
-    // Setup: little-endian byte order ('l'), protocol version 11.0, authorization
+    // X11 connection setup request: little-endian byte order ('l'), protocol version 11.0, and the auth cookie.
     socket.write(
       Buffer.concat([encodeUint16s(0x6c, 11, 0, scheme.length, cookie.length, 0), pad(scheme), pad(cookie)]),
     )

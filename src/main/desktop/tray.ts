@@ -25,7 +25,7 @@ export class StatusTray {
     if (!(await hasSystemTray(process.platform, process.env)) || this.#isDestroyed) return false
     if (this.#tray === null) {
       this.#tray = new Tray(healthIcon(this.#summary.worst))
-      // On macOS, a click opens the menu.
+      // Skip the click handler on macOS, where clicking the icon opens the menu.
       if (process.platform !== 'darwin') this.#tray.on('click', this.#actions.showWindow)
       this.#render()
     }
@@ -53,7 +53,7 @@ export class StatusTray {
       Menu.buildFromTemplate([
         { label: 'Open Swarmdeck', click: this.#actions.showWindow },
         { type: 'separator' },
-        // A single ampersand would mark an access key.
+        // Escape `&`, because Electron treats a single ampersand as an access key marker.
         ...clusters.map(({ id, label }) => ({
           label: label.replaceAll('&', '&&'),
           click: () => this.#actions.showCluster(id),

@@ -1,4 +1,4 @@
-// "Check for updates": compares this version with the latest one on the release page. It runs only when the user asks.
+// Compares the running version with the latest release. The check runs only when the user requests it.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { app, type BrowserWindow } from 'electron'
@@ -9,7 +9,7 @@ import { systemFetch } from './systemFetch.ts'
 const TIMEOUT_MS = 15_000
 const MAX_REDIRECTS = 3
 
-/** The release workflow writes `releasePage` into the packaged package.json. Null in other builds. */
+/** Returns the URL that the release workflow adds to package.json, or null if this is not a release build. */
 export function readReleasePage(): string | null {
   const manifest: unknown = JSON.parse(readFileSync(join(app.getAppPath(), 'package.json'), 'utf8'))
   const page = manifest instanceof Object && 'releasePage' in manifest ? manifest.releasePage : null
@@ -45,7 +45,7 @@ export async function checkForUpdates(releasePage: string, parent: () => Browser
 async function findLatestVersion(releasePage: string): Promise<string> {
   const signal = AbortSignal.timeout(TIMEOUT_MS)
   let url = `${releasePage}/latest`
-  // A repository that has moved adds a redirect of its own.
+  // Follow several redirects, because a repository that has moved redirects to its new URL first.
   for (let redirects = 0; ; redirects += 1) {
     const response = await systemFetch(url, { method: 'HEAD', redirect: 'manual', signal })
     const location = response.headers.get('location')

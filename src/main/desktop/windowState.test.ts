@@ -12,7 +12,7 @@ beforeEach(() => {
 })
 afterEach(() => rmSync(folder, { recursive: true }))
 
-it('reads the file of an earlier release, and keeps its values in an update', () => {
+it('reads a file from an earlier release, and preserves its values when saving changes', () => {
   writeFileSync(join(folder, 'window.json'), JSON.stringify({ bounds, maximized: true }))
   expect(readWindowState(folder)).toEqual({ bounds, maximized: true, trayNoticeShown: false })
   updateWindowState(folder, { trayNoticeShown: true })

@@ -91,7 +91,7 @@ export class Windows {
     this.#manual.show()
   }
 
-  /** A small window with a static text. It has no access to the application. */
+  /** Opens a small window that only displays `text`. The window has no access to the backend. */
   showNotice(text: string): BrowserWindow {
     const notice = this.#create({ width: 480, height: 160, resizable: false })
     notice.removeMenu()
@@ -114,7 +114,7 @@ export class Windows {
       title: 'Swarmdeck',
       // Match the page's background color to avoid a flash before the first paint.
       backgroundColor: nativeTheme.shouldUseDarkColors ? '#10171A' : '#F4F7F8',
-      // Other systems take the icon from the executable.
+      // Only Linux needs an explicit icon. Windows and macOS take the icon from the executable.
       ...(process.platform === 'linux' && { icon: join(this.#deps.outDir, 'renderer', 'icon.png') }),
       ...options,
       webPreferences: { ...options.webPreferences, ...SECURE_PREFERENCES },

@@ -1,4 +1,5 @@
-// Resolves the route to a host as ssh would, including aliases and jump hosts from the SSH config.
+// Resolves the chain of SSH hops that leads to a host. Like ssh, it applies aliases and jump hosts from the
+// user's SSH config.
 import { createHash } from 'node:crypto'
 import { sshAuth, type SshEndpoint, type SshHop } from '../../../shared/model/connection.ts'
 import { parseSshTarget } from '../endpoints/endpoint.ts'
@@ -20,14 +21,15 @@ export interface RouteHop extends Address {
   readonly index: number
   readonly knownAs: KnownAs
   readonly settings: SshSettings
-  /** Replaces the TCP connection to the first hop. */
+  /** A command to run instead of opening a TCP connection. Only the first hop can have a proxy command. */
   readonly proxyCommand: string | null
 }
 
 export interface KnownAs extends Address {
   /**
-   * The known_hosts name of the jump host or proxy that leads to this host. Null if the host is reached
-   * directly or has a HostKeyAlias.
+   * Identifies the first jump host or proxy command that leads to this host, because the same address can
+   * belong to different servers in different networks. Null if the host is reached directly or has a
+   * HostKeyAlias.
    */
   readonly gate: string | null
 }
@@ -71,7 +73,10 @@ function toRouteHop(hop: SshHop, index: number, settings: SshSettings): RouteHop
   return { hop, index, host, port, knownAs: { ...known, gate: null }, settings, proxyCommand: null }
 }
 
-/** Skips hosts that are already on the route, because a ProxyJump under `Host *` also applies to the jump host. */
+/**
+ * Returns the jump hosts that the SSH config puts in front of `hop`. Stops at a host that was already
+ * visited. Otherwise, a ProxyJump under `Host *` would loop, because it also applies to the jump host itself.
+ */
 async function jumpsBefore(
   hop: RouteHop,
   deps: RouteDeps,

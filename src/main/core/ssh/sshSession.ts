@@ -1,10 +1,10 @@
-// An authenticated SSH session, shared by all routes that go through it.
+// An authenticated SSH session. Several connections can share it, for example if they use the same jump host.
 import type net from 'node:net'
 import type { HopClient } from './hopClient.ts'
 import type { HostKey } from './hostKeys.ts'
 import type { PipeChannel } from './pipeChannel.ts'
 
-/** The TCP socket or ProxyCommand underneath the first hop. */
+/** The stream that connects to the first hop: a TCP socket, or the stdin and stdout of a ProxyCommand. */
 export type SshTransport = net.Socket | PipeChannel
 
 interface SessionOptions {
@@ -36,7 +36,10 @@ export class SshSession {
    * session.
    */
   isShared = false
-  /** Whether socket forwarding works. If so, Docker requests do not count against sshd's MaxSessions. */
+  /**
+   * Whether the server allows forwarding to Unix sockets. Docker requests over a forwarded socket do not count
+   * against sshd's MaxSessions limit.
+   */
   forwardsSockets = false
   readonly #listeners = new Set<() => void>()
   readonly #unsubscribePrevious: () => void
@@ -83,7 +86,10 @@ export class SshSession {
     return true
   }
 
-  /** @param isSilent true if the peer is not responding, in which case no disconnect message is sent */
+  /**
+   * Drops a reference. Pass true for `isUnresponsive` if the server has stopped responding. The session then
+   * closes without sending a disconnect message.
+   */
   release(isSilent = false): void {
     this.#refCount -= 1
     if (this.#refCount > 0) return

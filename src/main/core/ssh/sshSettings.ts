@@ -92,7 +92,7 @@ async function aliasOf(hop: HopTarget, deps: SshSettingsDeps): Promise<string | 
 
 /** Allows time for `Match exec` commands in the config. */
 const SSH_TIMEOUT_MS = 5000
-/** A short cache, because many connections look up the same jump host at once. */
+/** The output of `ssh -G` is cached briefly, because many connections look up the same jump host at once. */
 const CACHE_TTL_MS = 1000
 const optionsCache = new Map<string, Promise<SshOptions>>()
 
@@ -139,7 +139,6 @@ export function parseOptions(text: string): SshOptions {
   return options
 }
 
-/** Converts raw SSH options to settings. */
 export function settingsFrom(
   options: SshOptions,
   hop: HopTarget,
@@ -172,7 +171,7 @@ export function settingsFrom(
       .replace(/\$\{(\w+)\}/g, (_, name: string) => deps.env[name] ?? '')
     const path = expandPath(expand(named), deps.homeDir)
     if (!isAbsolute(path)) return join(deps.homeDir, '.ssh', path)
-    // ssh expands ~ to the account's home directory and ignores HOME.
+    // ssh ignores HOME and expands ~ to the OS account's home directory, so map such paths to `homeDir`.
     const home = accountHome()
     return path.startsWith(`${home}/`) ? join(deps.homeDir, path.slice(home.length)) : path
   }
@@ -190,7 +189,7 @@ export function settingsFrom(
     identitiesOnly: /^(?:yes|true)$/i.test(all('identitiesonly')[0] ?? ''),
     identityAgent: agentOf(options.get('identityagent')?.[0] ?? '', file, deps.env),
     hostKeyAlias,
-    // `ssh -G` prints all paths on one line and does not quote those that contain spaces.
+    // `ssh -G` prints all paths on one line without quotes, so split only at spaces that precede a new path.
     knownHostsFiles:
       known.length === 0 ? null : known.flatMap((line) => line.split(/ (?=[/~%$]|[A-Za-z]:)/)).map(file),
     proxyJump: jump === null ? [] : jump.split(',').map((each) => expand(each.trim())),

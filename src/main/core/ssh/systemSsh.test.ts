@@ -195,7 +195,7 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
     })
     afterAll(() => rmSync(codes, { force: true }))
 
-    /** Connects and answers each prompt with the next code. */
+    /** Connects to the target and replies to the login prompts with `answers`, in order. */
     async function connect(target: Endpoint, ...answers: string[]): Promise<EngineConnection> {
       const link = new EngineConnection({ endpoint: target, secrets: { hops: [] }, deps: agentDeps() })
       opened.push(link)

@@ -17,7 +17,10 @@ import { DEFAULT_AGENT, type SshSettings } from './sshSettings.ts'
 
 type SystemSshDeps = Pick<TransportDeps, 'env' | 'platform'>
 
-/** Describes the credentials that only ssh can use. Like ssh, looks for a certificate next to each key. */
+/**
+ * Finds credentials that require the system's ssh, and returns a label for each, such as "the security key
+ * id_ed25519_sk". Like ssh, it looks for a certificate next to each key file.
+ */
 export async function findSystemSshCredentials(
   { identityFiles, certificateFiles, identityAgent }: SshSettings,
   securityKeys: readonly string[],
@@ -40,7 +43,7 @@ const exists = (file: string): Promise<boolean> =>
     () => false,
   )
 
-/** Uses ssh-add, because ssh2 omits agent keys that it does not support. */
+/** Finds certificates and security keys in the SSH agent. Runs ssh-add, because ssh2 does not list them. */
 async function specialKeysOf(agent: string | null, env: SystemSshDeps['env']): Promise<readonly string[]> {
   if (agent === null) return []
   const result = await runProcess(['ssh-add', '-L'], { env: withAgent(agent, env), timeoutMs: 2000 }).catch(
@@ -67,13 +70,13 @@ export interface SystemLogin {
   readonly settings: SshSettings
   /** The host key that was just verified. ssh is configured to accept only this key. */
   readonly hostKey: HostKey
-  /** The result of `findSystemSshCredentials`. */
+  /** Labels of the credentials, for use in error messages. See `findSystemSshCredentials`. */
   readonly proofs: readonly string[]
   /** Null if the user cannot be prompted. */
   readonly ask: PromptUser | null
   /**
-   * True if ssh may prompt the user. This is allowed only if the server requires a key first, because any
-   * prompt is then for a second factor.
+   * True if the server requires a key before any other authentication method. Only then may ssh prompt the
+   * user, because the prompt must be for a second factor.
    */
   readonly asksNext: boolean
 }
@@ -143,11 +146,11 @@ export async function logInWithSystemSsh(
       master.once('error', () => resolve('ssh is not installed on this computer'))
       master.once('close', () => resolve(extractReason(output)))
     })
-    // Stop the whole tree, including a waiting askpass script.
+    // Stop ssh's child processes too, because the askpass script may still be waiting for an answer.
     const stop = (): void => stopProcessTree(master, deps)
     const limited = AbortSignal.any([signal, canceled.signal, timeout.signal])
     limited.addEventListener('abort', stop, { once: true })
-    // Any output means that the login succeeded, because ssh then runs a LocalCommand that prints a line.
+    // After a successful login, ssh runs the LocalCommand `echo ready`. Any output on stdout means success.
     const failure = await Promise.race([once(master.stdout, 'data').then(() => null), ended])
     limited.removeEventListener('abort', stop)
     clearTimeout(clock)
@@ -165,7 +168,7 @@ export async function logInWithSystemSsh(
   }
 }
 
-/** The server's name in ssh's options and known_hosts. */
+/** A placeholder hostname for the server, used in ssh's arguments and in the temporary known_hosts file. */
 const target = 'target'
 
 /** Quotes the path and escapes `%`, so that ssh does not expand it as a token. */
@@ -215,8 +218,8 @@ const masterOptions = ({ user, settings, ask, asksNext }: SystemLogin, knownHost
     'GlobalKnownHostsFile=none',
     'PermitLocalCommand=yes',
     'LocalCommand=echo ready',
-    // The heartbeat relies on frequent keepalive replies. A high ServerAliveCountMax keeps ssh from
-    // disconnecting early.
+    // Swarmdeck detects a dead connection by missing keepalive replies, so ssh must send keepalives often.
+    // The high ServerAliveCountMax keeps ssh itself from disconnecting during a short outage.
     'ServerAliveInterval=2',
     'ServerAliveCountMax=450',
     `IdentitiesOnly=${settings.identitiesOnly ? 'yes' : 'no'}`,
@@ -248,7 +251,7 @@ function clientOf({ folder, control: options, env, ended, stop, stream }: Master
     return startProcess(['ssh', ...all], { env })
   }
   const sockets = new Map<string, Promise<string>>()
-  /** A local socket that is forwarded to a socket or port of the server. */
+  /** Returns the path of a local socket that ssh forwards to `destination`, a socket or port on the server. */
   const socketTo = (destination: string): Promise<string> => {
     const known = sockets.get(destination)
     if (known) return known

@@ -35,8 +35,7 @@ const nodeRecord = z.object({
 })
 
 /**
- * GET /swarm and GET /nodes.
- * @throws AppError `swarm.*`
+ * Reads GET /swarm and GET /nodes. Throws a `swarm.*` error if the swarm cannot be read.
  */
 export async function readCaRotation(engine: Engine, signal: AbortSignal): Promise<CaRotation> {
   const [rawSwarm, rawNodes] = await Promise.all([

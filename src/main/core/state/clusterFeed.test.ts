@@ -1,4 +1,4 @@
-// Runs the feed against a fake engine over a real socket.
+// Tests ClusterFeed against a fake Docker Engine over a real socket.
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import type { ClusterChange } from '../../../shared/model/cluster.ts'
 import { ClusterFeed } from './clusterFeed.ts'

@@ -28,7 +28,7 @@ export interface ClusterState {
   readonly synced: boolean
   /**
    * True if only some tasks are loaded. In a large swarm that nobody is viewing, Swarmdeck skips the tasks of
-   * stable services and uses Docker's replica counts.
+   * stable services and relies on Docker's replica counts instead.
    */
   readonly partial?: boolean
   /** ISO time of the last complete read. */
@@ -38,13 +38,13 @@ export interface ClusterState {
   readonly link: LinkState
   /** Set if the connected manager advertises an IP address that it no longer has. */
   readonly goneAddress?: LostAddress | null
-  /** Resource pressure found in the metrics. Empty or missing if metrics are not being collected. */
+  /** Resource shortages detected in the metrics. Empty or missing if metrics are not being collected. */
   readonly pressures?: readonly ResourcePressure[]
-  /** Routes between nodes that lost all packets in several consecutive network tests. */
+  /** Network paths between nodes that lost all packets in several consecutive network tests. */
   readonly brokenRoutes?: readonly BrokenRoute[]
-  /** Empty until the background check has found a mounted share. */
+  /** Network shares that services mount. Empty until the background check has found a share. */
   readonly shares?: readonly MountedShare[]
-  /** Missing until the site checks have started. */
+  /** The websites that Swarmdeck monitors. Missing until monitoring has started. */
   readonly sites?: readonly MonitoredSite[] | undefined
   /** Null or missing if no service stores data on a node's local disk. */
   readonly backups?: ServiceBackups | null
@@ -71,7 +71,7 @@ export const emptyClusterState = (link: LinkState): ClusterState => ({
   link,
 })
 
-/** Whether all tasks are known. */
+/** Whether the state has synced and includes the tasks of every service. */
 export const isFullySynced = ({ synced, partial }: ClusterState): boolean => synced && partial !== true
 
 /**
@@ -81,7 +81,10 @@ export const isFullySynced = ({ synced, partial }: ClusterState): boolean => syn
 export const clusterTime = (info: Pick<ClusterInfo, 'clockAhead'> | null, now: number): number =>
   now + (info?.clockAhead ?? 0) * 1000
 
-/** Selects the tasks of a service to keep in the state. The result is bounded, however long the history is. */
+/**
+ * Selects which of a service's tasks to keep in the cluster state: all active tasks, plus at most one
+ * unresolved failure per slot. A long task history therefore does not grow the state.
+ */
 export function selectRetainedTasks(tasks: readonly Task[]): Task[] {
   const active = tasks.filter((task) => !hasEnded(task.phase))
   const failed = new Map<string, Task>()

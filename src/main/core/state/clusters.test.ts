@@ -14,7 +14,7 @@ let app: TestApp
 let silent: Server
 const sockets = new Set<Socket>()
 let openedAt: number[] = []
-/** An engine that accepts every connection and never responds. */
+/** The socket of a fake Docker Engine that accepts every connection and never responds. */
 const path = (): string => toSocketPath(join(home, 'silent.sock'), process.platform)
 
 const start = async (): Promise<void> => {

@@ -1,4 +1,5 @@
-// Manages all saved connections and their feeds. A connection opens on first use or through `connectAll`.
+// Manages all saved connections. Each open connection has a ClusterFeed that keeps its cluster state up to
+// date. A connection opens on first use or through `connectAll`.
 import { AppError } from '../../../shared/errors.ts'
 import type {
   Connection,
@@ -34,7 +35,7 @@ export interface Cluster {
   readonly feed: ClusterFeed
 }
 
-/** Finds the other managers of a connection's swarm. Implemented by the node connections. */
+/** Finds the other managers of a swarm, so that a connection can fail over if its saved manager is down. */
 export interface ManagerFinder {
   savedName(connectionId: string): string | null
   couldLead(connectionId: string): boolean
@@ -45,28 +46,30 @@ export interface ManagerFinder {
 
 /** The minimum delay between connection attempts after a permanent failure, such as a changed host key. */
 const RETRY_ON_USE_MS = 15_000
-/** The delay after a rejected password. Servers often lock an account after a few failures in 15 minutes. */
+/**
+ * How long to wait before retrying a rejected password. Servers often lock an account after a few failed
+ * logins within 15 minutes.
+ */
 const PASSWORD_RETRY_MS = 15 * 60_000
 /** Timeout for reading a host's addresses. */
 const ADDRESS_TIMEOUT_MS = 8_000
-/** A shared bastion host rejects too many simultaneous logins (MaxStartups in sshd). */
+/** Limited because clusters may share a jump host, and sshd drops logins beyond its MaxStartups limit. */
 const MAX_PARALLEL_CONNECTS = 4
 /** After this long, a slow connection attempt no longer counts toward MAX_PARALLEL_CONNECTS. */
 const CONNECT_SLOT_MS = 3_000
 
 /** Hooks that features attach to open clusters. */
 export interface ClusterObservers {
-  /** Records the cluster's activity. Null disables recording. */
+  /** Returns the recorder for a cluster's activity, or null to disable recording. */
   recorder(connectionId: string): Recorder | null
   /**
-   * Checks whether the manager's host still has its advertised address. Returns the address if it is missing,
-   * and null otherwise.
+   * Returns the manager's advertised IP address if the host no longer has that address. Otherwise returns null.
    */
   goneAddress(engine: Engine, host: Pick<Host, 'shell'>, signal: AbortSignal): Promise<LostAddress | null>
 }
 const noObservers: ClusterObservers = { recorder: () => null, goneAddress: async () => null }
 
-/** Owns every connection and feed. Methods that take an id throw `connection.notFound`. */
+/** Manages all cluster connections. Methods throw `connection.notFound` for an unknown connection ID. */
 export class Clusters {
   readonly #list: ConnectionList
   readonly #swarms: Store['swarms']
@@ -78,13 +81,13 @@ export class Clusters {
   /** Connections that the user disconnected. They stay closed until the user connects them, even after a restart. */
   readonly #disconnected: Set<string>
   readonly #connectSlots = new Semaphore(MAX_PARALLEL_CONNECTS)
-  /** When each queued connection started waiting for a slot. */
+  /** The ISO time at which `connectAll` queued each connection, by connection ID. */
   readonly #waiting = new Map<string, string>()
   readonly #closed = new AbortController()
   readonly #listeners = new Set<() => void>()
   readonly #closing = new Set<Promise<void>>()
 
-  /** @param managers enables failover. Without it, a connection waits for its own manager to respond. */
+  /** @param managers enables failover to other managers. Without it, only the saved manager is ever used. */
   constructor(
     store: Pick<Store, 'connections' | 'secrets' | 'swarms'>,
     transportDeps: TransportDeps,
@@ -117,7 +120,10 @@ export class Clusters {
     return { connection: this.connection(id), feed }
   }
 
-  /** Connects if needed, waiting up to 10 s. Errors: the connection error, `connection.notConnected`. */
+  /**
+   * Connects if needed, and waits up to 10 s. Throws `connection.notConnected` if the user disconnected the
+   * cluster. Errors from the connection attempt are passed on.
+   */
   async engine(id: string, signal: AbortSignal): Promise<Engine> {
     const { link } = this.#getOrOpen(id)
     if (this.#disconnected.has(id)) {
@@ -133,7 +139,7 @@ export class Clusters {
     return link.ready(signal)
   }
 
-  /** How a connection reaches its engine. Contains secrets, so it must never leave the main process. */
+  /** Describes how a connection reaches Docker. The result has secrets and must not leave the main process. */
   route(id: string): CurrentRoute {
     const saved = this.#list.get(id)
     const open = this.#open.get(id)
@@ -146,12 +152,12 @@ export class Clusters {
     }
   }
 
-  /** Null if the connection has not been opened. Never opens it. */
+  /** Returns the current cluster state without connecting, or null if the connection has not been opened. */
   snapshot(id: string): ClusterState | null {
     return this.#open.get(id)?.feed.state ?? null
   }
 
-  /** For callers that need all tasks. If the snapshot is partial, starts loading the rest and returns null. */
+  /** Like `snapshot`, but if only some tasks are loaded, it starts loading the rest and returns null. */
   fullSnapshot(id: string): ClusterState | null {
     const feed = this.#open.get(id)?.feed
     if (feed?.state.partial !== true) return feed?.state ?? null
@@ -185,8 +191,8 @@ export class Clusters {
   }
 
   /**
-   * Checks whether the manager's host still has its advertised address. Returns the address if it is missing.
-   * Returns null if it is present or the check cannot run.
+   * Returns the manager's advertised IP address if the host no longer has that address. Returns null if the
+   * host still has the address or if the check cannot run.
    */
   async goneAddress(id: string, signal: AbortSignal): Promise<LostAddress | null> {
     const managers = this.#managers()
@@ -223,7 +229,10 @@ export class Clusters {
     return () => this.#listeners.delete(listener)
   }
 
-  /** Saves a new connection without opening it. Errors: `input.invalid` if the name is taken, `store.failed`. */
+  /**
+   * Saves a new connection without opening it. Throws `input.invalid` if the name is taken, and `store.failed`
+   * if saving fails.
+   */
   async add(draft: ConnectionDraft): Promise<Connection> {
     const saved = await this.#list.add(draft)
     this.#changed()
@@ -430,7 +439,7 @@ export class Clusters {
 
   #saveSwarmId(id: string, feed: ClusterFeed): void {
     const swarmId = feed.state.info?.swarmId
-    // State from a previous endpoint may belong to a different swarm.
+    // Wait for a fresh sync. If the endpoint was edited, the old state may belong to a different swarm.
     if (!feed.fresh || swarmId === undefined) return
     try {
       this.#swarms.record(id, swarmId)

@@ -16,7 +16,10 @@ export interface ConnectionPatch {
   readonly endpoint?: Endpoint | undefined
 }
 
-/** Errors: `connection.notFound` for an unknown id, `input.invalid` for a taken name, `store.failed`. */
+/**
+ * Methods throw `connection.notFound` for an unknown ID, `input.invalid` if a name is already in use, and
+ * `store.failed` if saving fails.
+ */
 export class ConnectionList {
   readonly #store: Pick<Store, 'connections' | 'secrets'>
   readonly #saved = new Map<string, SavedConnection>()
@@ -26,7 +29,7 @@ export class ConnectionList {
     for (const each of store.connections.list()) this.#saved.set(each.id, each)
   }
 
-  /** In the order they were added. */
+  /** Returns the connections in the order they were added. */
   all(): SavedConnection[] {
     return [...this.#saved.values()]
   }
@@ -53,7 +56,7 @@ export class ConnectionList {
     return saved
   }
 
-  /** `moved` is true if the endpoint or a secret changed. */
+  /** Saves the changes, and reports whether the endpoint or a secret changed, which requires a reconnect. */
   async change(id: string, patch: ConnectionPatch): Promise<{ saved: SavedConnection; moved: boolean }> {
     const before = this.get(id)
     if (patch.name !== undefined) this.#assertNameIsFree(patch.name, id)

@@ -1,9 +1,10 @@
-// Docker reports temporary swarm errors while it stops or starts. They are shown only if they persist.
+// Docker reports temporary swarm errors while it stops or starts. Swarmdeck shows such an error only if it
+// lasts longer than a restart would.
 import { AppError, type ErrorCode } from '../../../shared/errors.ts'
 
 /**
- * While Docker stops, it reports that it is not in a swarm for up to 15 s before the connection drops.
- * While it starts, it is briefly not a manager.
+ * How long a swarm error may be blamed on a Docker restart. A stopping daemon reports for up to 15 s that it
+ * is not in a swarm, and a starting daemon briefly reports that it is not a manager.
  */
 export const RESTART_GRACE_MS = 16_000
 

@@ -4,8 +4,8 @@
 const EXPIRED_PATTERN = /certificate \(\d+ - \S+\) not valid after (.+?), and it is currently (.+?): /
 
 /**
- * Returns one sentence without a period, or null for any other error. Includes the node's time, because a
- * wrong clock may be the real cause.
+ * Describes an expired certificate in one sentence without a period. Returns null for any other error.
+ * The sentence includes the node's current time, because a wrong clock may be the real cause.
  * @param error the swarm error from GET /info
  */
 export function describeExpiredCertificate(error: string): string | null {

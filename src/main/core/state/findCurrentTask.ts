@@ -1,7 +1,10 @@
 // Finds the replacement of a task, because Swarm replaces tasks instead of restarting them.
 import type { Task } from '../../../shared/model/task.ts'
 
-/** The task itself, or its running replacement. */
+/**
+ * Returns the task if it is still running, or else the running task that replaced it. Falls back to the
+ * stopped task. `lastSeen` identifies the slot if Docker has already pruned the task.
+ */
 export function findCurrentTask(tasks: readonly Task[], id: string, before: Task | null): Task | null {
   const same = tasks.find((task) => task.id === id) ?? null
   if (same?.phase === 'running') return same

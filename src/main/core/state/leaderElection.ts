@@ -2,7 +2,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import { retry } from '../jobs/waitUntil.ts'
 
-/** After a manager joins, the others can stall for 90 seconds (Engine 20.10 on a busy host). */
+/** This is long because managers can stall for 90 s after a new manager joins (Docker 20.10, busy host). */
 const ELECTION_TIMEOUT_MS = 120_000
 const RETRY_INTERVAL_MS = 500
 
@@ -10,8 +10,8 @@ const RETRY_INTERVAL_MS = 500
 export const isManagerTimeout = (error: unknown): boolean =>
   error instanceof Error &&
   (/deadline ?exceeded/i.test(error.message) ||
-    // Also match a timeout that `toSwarmError` has wrapped. Checking the error code excludes failed joins, which
-    // wrap the same Docker error.
+    // `toSwarmError` wraps this Docker error in a `timeout` error, so check the cause too. A failed swarm join
+    // wraps the same Docker error, but it has a different code and must not match.
     (error instanceof AppError && error.code === 'timeout' && isManagerTimeout(error.cause)))
 
 /** Whether the managers report that they have no leader, or time out. */
@@ -22,8 +22,8 @@ export const isLeaderless = (error: unknown): boolean =>
 const ATTEMPT_TIMEOUTS_MS = [2_500, 2_500, 3_000, 4_000]
 
 /**
- * Repeats a request that gets no response. A request that was forwarded to a dead leader takes 20 s to fail,
- * although a new leader may be elected after 10 s.
+ * Retries a request that gets no response. If a manager forwards a request to a dead leader, the request takes
+ * 20 s to fail. Retrying is faster, because a new leader may be elected after 10 s.
  * @param request must be read-only and must honor its signal
  */
 export async function retryIfStalled<T>(

@@ -1,5 +1,5 @@
-// An open cluster: its connection and its feed. The feed outlives reconnects and failovers, so watchers stay
-// subscribed.
+// Pairs a cluster's connection with the ClusterFeed that keeps its state up to date. The same feed is used
+// across reconnects and failovers, so clients stay subscribed.
 import type { Endpoint, LinkState } from '../../../shared/model/connection.ts'
 import { isOffline } from '../../../shared/model/connectionStatus.ts'
 import type { LostAddress } from '../../../shared/model/swarm.ts'
@@ -19,7 +19,7 @@ import { SwarmConnection, type OtherManagers } from './swarmConnection.ts'
 export interface Recorder {
   /** The recorded task exits of a swarm, by service id. */
   exitsOf(swarmId: string): ReadonlyMap<string, Exits>
-  /** Returns a function that stops recording. */
+  /** Starts recording the cluster's changes. Returns a function that stops recording. */
   follow(feed: ClusterFeed, engine: () => Engine): () => void
 }
 
@@ -29,7 +29,7 @@ export class OpenCluster {
   #savedNode: string | null = null
   readonly #closing = new AbortController()
   readonly #stopRecording: () => void
-  /** True if the connected manager is the only ready node. */
+  /** True if the swarm has other nodes besides the connected manager, but none of them is ready. */
   #alone = false
   #summaryCache: { readonly state: ClusterState; readonly summary: LiveSummary } | null = null
   /** The connection state shown in summaries. It stays `failed` during automatic retries. */
@@ -39,8 +39,7 @@ export class OpenCluster {
     connection: { readonly name: string; readonly endpoint: Endpoint; readonly secrets: EndpointSecrets },
     others: OtherManagers & {
       /**
-       * Checks whether the manager's host still has its advertised address. Returns the address if it is missing,
-       * and null otherwise.
+       * Returns the manager's advertised IP address if the host no longer has it. Otherwise returns null.
        */
       goneAddress(signal: AbortSignal): Promise<LostAddress | null>
     },
@@ -81,7 +80,7 @@ export class OpenCluster {
     })
   }
 
-  /** The id of the node at the saved address. Null if not known yet. */
+  /** The ID of the node that the saved connection points to. Null if not known yet. */
   get savedNode(): string | null {
     return this.#savedNode
   }
@@ -104,7 +103,7 @@ export class OpenCluster {
     return this.link.relink(endpoint, secrets)
   }
 
-  /** If no other node can reach the manager, its advertised address may be outdated. */
+  /** If all other nodes are down, checks whether the cause is a change of the manager's IP address. */
   #checkAddress(check: (signal: AbortSignal) => Promise<LostAddress | null>): void {
     const { nodes, info } = this.feed.state
     const others = [...nodes.values()].filter(({ id }) => id !== info?.nodeId)
@@ -118,7 +117,7 @@ export class OpenCluster {
     )
   }
 
-  /** Computed once per snapshot. */
+  /** The summary is cached until the cluster state changes. */
   summary(connectionId: string): LiveSummary {
     const { state } = this.feed
     if (this.#summaryCache?.state !== state) {

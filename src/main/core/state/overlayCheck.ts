@@ -27,7 +27,7 @@ const peersRecord = z.object({ Peers: list(z.unknown()) })
 
 /**
  * Whether overlay networking is broken on a node. Inspects the ingress network, in which every node should be
- * a peer. False if the swarm has no ingress network. Errors: `link.lost`, `docker.*`, `cancelled`.
+ * a peer. Returns false if the swarm has no ingress network. Throws `link.lost`, `docker.*` or `cancelled`.
  * @param timeoutMs how long to wait for the node to become a peer
  */
 export async function lacksOverlays(

@@ -59,7 +59,7 @@ describe('saved swarm addresses', () => {
     )
   })
 
-  it('advertise the requested address, then the previous one, then that of the default route', () => {
+  it('advertise the requested address, then the previous address, then the default interface’s address', () => {
     expect(chooseAdvertiseAddress('10.9.9.9', '10.0.0.11', ['10.0.0.11'])).toBe('10.9.9.9')
     expect(chooseAdvertiseAddress(undefined, '10.0.0.11', ['192.168.0.2', '10.0.0.11'])).toBe('10.0.0.11')
     expect(chooseAdvertiseAddress(undefined, '10.0.0.11', ['192.168.0.2', '10.0.0.14'])).toBe('192.168.0.2')

@@ -9,9 +9,9 @@ const saved = z.object({
 })
 
 export interface SavedAddresses {
-  /** As in `0.0.0.0:2377`; empty if unknown. */
+  /** For example `0.0.0.0:2377`. Empty if unknown. */
   readonly listen: string
-  /** As in `10.0.0.11:2377`. */
+  /** For example `10.0.0.11:2377`. */
   readonly advertise: string
   readonly dataPath: string
 }
@@ -40,7 +40,8 @@ export const portOf = (address: string): string =>
   /^(?:\[[^\]]*\]|[^:]*):(\d+)$/.exec(address)?.[1] ?? DEFAULT_SWARM_PORT
 
 /**
- * Prefers the requested address, then the previous address, then the address of the default interface.
+ * Prefers the requested address, then the previous address if the host still has it, then the address of the
+ * default interface.
  * Returns null if none is available.
  */
 export const chooseAdvertiseAddress = (

@@ -25,7 +25,7 @@ function scopeState(scope: StackScope, state: ClusterState): ClusterState {
     tasks: scopeTasks(services, state.tasks),
     networks: scopeNetworks(services, state.networks, scope),
     taskStates: filterMap(state.taskStates, (_, id) => services.has(id)),
-    // A node's resource usage would reveal data about other stacks.
+    // Omit node resource usage, because it would reveal information about other stacks.
     pressures: (state.pressures ?? []).filter(
       ({ id, kind }) => services.has(id) || kind === 'lost' || kind === 'noMesh',
     ),
@@ -61,7 +61,7 @@ const scopeNetworks = memoize(
   },
 )
 
-/** Like `ClusterFeed.watch`. A service that leaves the scope is reported as removed. */
+/** Streams changes to the given stacks only. A service that leaves those stacks is reported as removed. */
 export function watchScoped(
   scope: StackScope,
   feed: Pick<ClusterFeed, 'state' | 'onDifference'>,

@@ -1,5 +1,6 @@
 // Tracks sessions on a cluster, such as terminals and port forwards. A session is closed when its connection
-// is removed or becomes read-only. The audit log records the user, target and time, but never the session's data.
+// is removed or becomes read-only. The audit log records the user, target and time of each session, but never
+// the data that passes through it.
 import { AppError } from '../../../shared/errors.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
@@ -16,7 +17,7 @@ export interface SessionRegistryDeps {
 
 export interface AuditSubject {
   readonly connectionId: string
-  /** As in `terminal.open`. */
+  /** The action name, such as `terminal.open`. */
   readonly what: string
   readonly target: string
   readonly text: string
@@ -64,13 +65,13 @@ export class SessionRegistry<Session extends { readonly connectionId: string }> 
     for (const listener of this.#listeners) listener()
   }
 
-  /** Errors: `connection.readOnly`, `connection.notFound`. */
+  /** Throws `connection.readOnly` or `connection.notFound`. */
   assertWritable(connectionId: string): void {
     const { name, readOnly } = this.#deps.clusters.connection(connectionId)
     if (readOnly) throw new AppError('connection.readOnly', `${name} is read-only: ${this.#readOnlyReason}.`)
   }
 
-  /** @returns a function that records the outcome */
+  /** Adds an audit log entry for a session. Returns a function that records how the session ended. */
   audit(subject: AuditSubject, caller: Caller): (error: AppError | null) => void {
     return startAuditEntry(this.#deps, subject, caller, 'closed')
   }

@@ -40,7 +40,7 @@ export function stackNames(services: readonly Service[], networks: readonly Netw
   return [...names].sort(byName)
 }
 
-/** `services` and `networks` may include other stacks. */
+/** Summarizes one stack. Services and networks that belong to other stacks are ignored. */
 export function summarize(
   name: string,
   services: readonly Service[],

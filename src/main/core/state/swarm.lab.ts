@@ -32,8 +32,8 @@ describe.skipIf(!hasLab)('a real swarm', () => {
     await create('lab-read-web', '--replicas', '2', `${registry}/web:1.0`)
     await create('lab-read-none', '--constraint', 'node.labels.disk==ssd', `${registry}/web:1.0`)
     await create('lab-read-tty', '-t', `${registry}/chatty:1.0`)
-    // Docker keeps only its last 256 events, and every container exit adds some. Keep the crashing service
-    // off the node whose events are read.
+    // Docker keeps only its last 256 events, and a crashing service would push out the events that the tests
+    // expect. The tests read events from node1, so run that service on another node.
     const notOnNode1 = ['--constraint', 'node.hostname!=node1']
     await create('lab-read-crash', '--restart-delay', '1s', ...notOnNode1, `${registry}/crash:1.0`)
     await create('lab-read-chatty', '--replicas', '2', '--env', 'RATE=1000', `${registry}/chatty:1.0`)
@@ -60,7 +60,7 @@ describe.skipIf(!hasLab)('a real swarm', () => {
     expect(nodes.map((n) => `${n.hostname} ${n.state} ${n.availability}`).sort()).toEqual(
       output.toLowerCase().split('\n').sort(),
     )
-    // The networks of previously removed stacks may still be disappearing.
+    // Retry, because Docker may still be deleting the networks of stacks that earlier tests removed.
     await eventually(async () => {
       const networks = await listNetworks(engine, signal)
       const names = await dockerCli(
@@ -81,7 +81,7 @@ describe.skipIf(!hasLab)('a real swarm', () => {
   })
 
   it('explains why a service is degraded', async () => {
-    // At first the service counts as starting.
+    // Retry, because a new service is reported as starting before it is reported as degraded.
     await eventually(async () =>
       expect(await getService(engine, 'lab-read-none', signal)).toMatchObject({
         health: 'degraded',
@@ -171,7 +171,7 @@ describe.skipIf(!hasLab)('a real swarm', () => {
     expect([...byTask.values()].filter((count) => count !== 1)).toEqual([])
   })
 
-  it('reads a terminal’s output, which has no frames', async () => {
+  it('reads the logs of a TTY service, which Docker does not multiplex', async () => {
     const lines = (await readAll({ id: 'lab-read-tty', tail: 5 })).flatMap(linesOf)
     expect(lines).toHaveLength(5)
     expect(lines[0]?.text).toMatch(/^line \d+ from [0-9a-f]+$/)

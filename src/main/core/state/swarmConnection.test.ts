@@ -108,7 +108,7 @@ const inUse = (): string | undefined =>
   link.state.state === 'connected' ? (link.state.failover?.to ?? 'saved') : link.state.state
 const advance = (seconds: number) => vi.advanceTimersByTimeAsync(seconds * 1000)
 
-test('fails over immediately if the manager has already been silent for a few seconds', async () => {
+test('fails over immediately if the manager has already been unresponsive for a few seconds', async () => {
   link.connect()
   expect(inUse()).toBe('saved')
   saved().lost(new Date(Date.now() - 5_000).toISOString())

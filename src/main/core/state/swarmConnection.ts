@@ -29,7 +29,7 @@ export interface OtherManagers {
    * Throws `NoFallbackManagerError` if other managers are known but none is usable.
    */
   find(signal: AbortSignal): Promise<FallbackManager | null>
-  /** Tries to connect to managers that were never contacted, so that their routes are tested before a failover. */
+  /** Tests the connection to each manager that has not been contacted yet, to prepare for a failover. */
   prepare(): void
 }
 
@@ -56,12 +56,12 @@ export const failoverTiming = {
    */
   stableMs: 15_000,
   /**
-   * The upper limit for `stableMs`. That delay doubles each time the manager fails again within
-   * `flapWindowMs`.
+   * The upper limit for `stableMs`. That delay doubles whenever the saved manager fails within `flapWindowMs`
+   * after the connection switched back to it.
    */
   maxStableMs: 300_000,
   flapWindowMs: 600_000,
-  /** Timeout for requests that are still running on the old connection after failback. */
+  /** After switching back, the fallback connection stays open this long so that its requests can finish. */
   drainTimeoutMs: 30_000,
 } as const
 
@@ -108,7 +108,7 @@ export class SwarmConnection {
     this.#listen()
   }
 
-  /** The state of the connection in use. A new object after each change. */
+  /** The state of the connection in use. The object is replaced on each change. */
   get state(): LinkState {
     return this.#state
   }
@@ -148,7 +148,7 @@ export class SwarmConnection {
     } else this.#saved.retryNow()
   }
 
-  /** Starts a failover because the saved manager responds but is restarting or locked. */
+  /** Starts a failover if possible. Call this if the saved manager responds but is restarting or locked. */
   doubt(error: AppError): void {
     if (this.#isSavedForced || this.#fallback !== null || this.#search !== null) return
     if (this.#saved.state.state !== 'connected' || !this.#deps.others.couldLead()) return
@@ -195,7 +195,7 @@ export class SwarmConnection {
   #onSaved(state: LinkState): void {
     switch (state.state) {
       case 'connected':
-        // Latency updates also emit `connected`. Only a real reconnect may cancel the search for a fallback manager.
+        // A latency update also emits `connected`, so stop searching for a fallback only after a real reconnect.
         if (this.#wasDisconnected) this.#endSearch()
         this.#wasDisconnected = false
         if (this.#fallback !== null && this.#checks === null) void this.#checkSaved()
@@ -213,7 +213,7 @@ export class SwarmConnection {
       case 'asking':
         this.#endSearch()
         break
-      case 'connecting': // A retry; the search continues.
+      case 'connecting': // Keep searching for a fallback while the saved manager is retried.
         break
     }
     this.#publish()
@@ -294,7 +294,7 @@ export class SwarmConnection {
     else this.#onSaved(this.#saved.state)
   }
 
-  /** Fails back once the saved manager has been stable for long enough. */
+  /** Polls the saved manager, and switches back to it once it has been healthy for long enough. */
   async #checkSaved(): Promise<void> {
     const checks = new AbortController()
     this.#checks = checks

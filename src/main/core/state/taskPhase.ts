@@ -8,7 +8,8 @@ const SHUTDOWN_STATES: ReadonlySet<TaskState> = new Set<TaskState>(['shutdown', 
 /**
  * @param state Status.State
  * @param desired DesiredState
- * @param isNodeDown true if the task's node is down. Docker keeps reporting such a task's last state for a day.
+ * @param isNodeDown true if the task's node is down. The task then counts as stopped, although Docker keeps
+ * reporting its last state for a day.
  */
 export function taskPhaseOf(state: TaskState, desired: TaskState, isNodeDown = false): TaskPhase {
   const phase = getReportedPhase(state, desired)

@@ -1,4 +1,5 @@
-// Streams a cluster's secrets or configs whenever one of them or a service changes.
+// Streams the list of a cluster's secrets or configs. The list includes the services that use each item, so
+// it is also refreshed when a service changes.
 import { isDeepStrictEqual } from 'node:util'
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 import type { ObjectKind, SwarmObject } from '../../../shared/model/swarmObject.ts'
@@ -13,7 +14,7 @@ interface Feed {
 
 /** Events arrive in bursts, such as during a stack deploy. */
 const DEBOUNCE_MS = 150
-/** A fallback poll interval, which also retries failed reads. */
+/** The list is also refreshed this often without an event, so that a failed read is retried. */
 const POLL_INTERVAL_MS = 30_000
 
 /**

@@ -24,7 +24,7 @@ export interface AuditLog {
    * on the same target has finished.
    */
   failed(connectionId: string, since: string): AuditEntry[]
-  /** Changes `running` entries to `detached` if the process that wrote them was killed. */
+  /** Marks all `running` entries as `detached`. Called at startup, to close out actions that were interrupted. */
   detachInterrupted(): void
 }
 

@@ -12,7 +12,7 @@ const fileName = 'swarmdeck.db'
 
 /**
  * Opens or creates the database and migrates it to the current schema.
- * Errors: `store.failed` if the folder is not writable, or the file is corrupt or from a newer release.
+ * Throws `store.failed` if the folder is not writable, or if the file is corrupt or from a newer release.
  */
 export function openDatabase(dataDir: string): DatabaseSync {
   const path = join(dataDir, fileName)
@@ -68,8 +68,8 @@ export function withStoreErrors<T>(operation: string, work: () => T): T {
 }
 
 /**
- * Commits `write` as one transaction that survives a power failure. Use this function if another machine will act
- * on the saved data.
+ * Runs `write` in one transaction and flushes it to disk, so that it survives a power failure. Use this
+ * function if another machine will act on the saved data.
  */
 export function writeDurably<T>(database: DatabaseSync, write: () => T): T {
   database.exec('PRAGMA synchronous = FULL')

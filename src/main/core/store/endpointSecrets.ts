@@ -52,8 +52,8 @@ export function canReuseSecret(before: SshHop | undefined, after: SshHop): boole
 }
 
 /**
- * Returns the indexes of the saved secrets that must not be reused when an endpoint changes from `before` to `after`.
- * The sudo password (`SUDO_HOP`) belongs to the user on the target host.
+ * Returns the hop indexes of the saved secrets that must not be reused after an endpoint is edited. If the
+ * target's secret cannot be reused, neither can the sudo password (`SUDO_HOP`).
  */
 export function findStaleSecretHops(after: Endpoint, before: Endpoint): number[] {
   const newHops = hopsOf(after)

@@ -12,7 +12,7 @@ import { pipeline } from 'node:stream/promises'
 import { z } from 'zod'
 
 export interface ImageRegistry {
-  /** Required for every push and pull, because any user on a node can reach the SSH tunnel. */
+  /** Every push and pull requires these credentials, because any user on a node can reach the SSH tunnel. */
   readonly login: { readonly username: string; readonly password: string }
   /** Serves HTTP requests on the socket. */
   readonly serve: (socket: Duplex) => void
@@ -35,7 +35,7 @@ const MAX_MANIFEST_BYTES = 4 * 1024 * 1024
 export async function createImageRegistry(folder: string): Promise<ImageRegistry> {
   const uploads = join(folder, 'uploads')
   await mkdir(uploads, { recursive: true })
-  // Recent uploads may belong to another process that shares the data folder.
+  // Delete only old uploads. A recent upload may be in progress in another process that shares the data folder.
   await removeUnused(uploads, DAY_MS)
   await removeUnused(folder)
   const login = { username: 'swarmdeck', password: randomBytes(24).toString('base64url') }
@@ -59,7 +59,7 @@ export async function createImageRegistry(folder: string): Promise<ImageRegistry
       response.end(JSON.stringify({ errors: [{ code, message: String(error) }] }))
     })
   })
-  // Large layers can take a long time on a slow connection.
+  // Disable the timeout, because large layers can take a long time on a slow connection.
   server.requestTimeout = 0
 
   async function handleRequest(request: IncomingMessage, response: ServerResponse): Promise<unknown> {

@@ -1,10 +1,11 @@
-// Records which images each service has used and when they were last seen. Swarm itself only retains recent tasks.
+// Records which images each service has used, and when. Swarm cannot provide this history, because it keeps
+// only recent tasks.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import { withStoreErrors } from './database.ts'
 
 export interface ImageUse {
-  /** The service name, which unlike the ID survives re-creating the service. */
+  /** The service name. The ID is not used, because it changes when the service is recreated. */
   readonly service: string
   /** The image reference from the task spec. */
   readonly image: string

@@ -2,7 +2,7 @@
 import { createCipheriv, createDecipheriv, createHash, randomBytes } from 'node:crypto'
 import type { SecretStore } from '../deps.ts'
 
-/** The format is this prefix, then the key ID, nonce, authentication tag and ciphertext. */
+/** An encrypted secret consists of this prefix, the key ID, the nonce, the auth tag and the ciphertext. */
 const MAGIC = Buffer.from('SDK1')
 const KEY_ID_BYTES = 8
 const NONCE_BYTES = 12

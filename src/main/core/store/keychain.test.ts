@@ -106,7 +106,7 @@ it('without a keyring, deletes unprotected passwords but keeps unlock keys', asy
   expect((await start(safeStorage('v10'))).secrets.get('prod')).toBeNull()
 })
 
-it('starts while the keyring is locked and adopts it once it is unlocked', async () => {
+it('starts while the keyring is locked, and uses the keyring once it is unlocked', async () => {
   await (await start(safeStorage('v11'))).secrets.save('prod', 0, 'hunter2')
   let unlock = (): void => {}
   const locked = safeStorage('v11', new Promise((resolve) => (unlock = resolve)))

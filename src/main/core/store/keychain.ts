@@ -1,5 +1,5 @@
-// Encrypts secrets with the OS keychain, if a secure one is available. Electron's `safeStorage` is injected so that this
-// can be tested without Electron.
+// Encrypts secrets with the OS keychain, if a secure keychain is available. Electron's `safeStorage` is
+// injected, so that this module can be tested without Electron.
 import type { AppDeps, SecretStore } from '../deps.ts'
 
 /** These calls work only after the app is ready, and on Linux they wait until the keyring is unlocked. */

@@ -1,5 +1,6 @@
 // The desktop app and the web server can share a data folder, but some work must run in only one process.
-// The process that holds the lease does that work. If it exits, another process soon takes over the lease.
+// A lease is a lock in the database that expires unless it is renewed. The process that holds the lease does
+// the work. If that process exits, another process soon takes over.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import type { Log } from '../deps.ts'
@@ -12,7 +13,7 @@ type HostKind = 'desktop' | 'browser'
 export interface Lease {
   /** Whether this process holds the lease. */
   readonly held: boolean
-  /** Null if no process holds the lease. Errors: `store.failed`. */
+  /** Returns the kind of process that holds the lease, or null if the lease is free. Throws `store.failed`. */
   holder(): HostKind | null
   /** Fires when this process acquires or loses the lease. */
   onChange(listener: () => void): () => void

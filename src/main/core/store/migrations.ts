@@ -32,7 +32,8 @@ const steps: readonly string[] = [
   ) STRICT;
   CREATE INDEX audit_by_connection ON audit (connection_id, id);
   `,
-  // Secrets can now also belong to a node connection, a server in a setup, or a swarm (its unlock key).
+  // Allows secrets that do not belong to a cluster connection: node credentials, server credentials during
+  // cluster setup, and swarm unlock keys.
   `
   CREATE TABLE secrets (
     owner TEXT NOT NULL,
@@ -70,8 +71,10 @@ const steps: readonly string[] = [
     swarm_id TEXT NOT NULL
   ) STRICT;
   `,
-  // Stack revisions are keyed by swarm, so they survive re-adding a connection. Registry passwords are stored in `secrets`
-  // (owner `registry:SERVER`). `second_tasks` records the temporary replicas that a drain adds, for recovery after a crash.
+  // Stack revisions are keyed by swarm ID, so they survive if a connection is removed and added again.
+  // Registry passwords are stored in `secrets`, with the owner `registry:SERVER`.
+  // `second_tasks` records the temporary replicas that are added while a node is drained, so that they can be
+  // removed after a crash.
   `
   CREATE TABLE stack_revisions (
     id TEXT PRIMARY KEY,
@@ -133,7 +136,8 @@ const steps: readonly string[] = [
     document TEXT NOT NULL
   ) STRICT;
   `,
-  // Leases for exclusive work when the desktop app and the browser host share a data folder.
+  // Expiring locks, so that only one process does background work if the desktop app and the web server share
+  // a data folder.
   `
   CREATE TABLE leases (
     name TEXT PRIMARY KEY,
@@ -180,7 +184,8 @@ const steps: readonly string[] = [
   `ALTER TABLE alerts ADD COLUMN told TEXT NOT NULL DEFAULT '{}';`,
   // Connections that the user disconnected stay disconnected after a restart.
   `ALTER TABLE connections ADD COLUMN disconnected INTEGER NOT NULL DEFAULT 0;`,
-  // The desktop app encrypts with the keychain and the browser host with a key file, so each needs its own row per secret.
+  // Allows two rows per secret, because the desktop app encrypts with the keychain and the web server encrypts
+  // with a key file.
   `
   CREATE TABLE sealed_before AS SELECT owner, hop, sealed FROM secrets;
   DROP TABLE secrets;
@@ -274,7 +279,8 @@ const steps: readonly string[] = [
     PRIMARY KEY (destination, path)
   ) STRICT, WITHOUT ROWID;
   `,
-  // Access tokens for the browser host, in addition to its startup token. `clusters` is a JSON list of IDs, or NULL for all.
+  // Access tokens for the web server, in addition to its startup token. `clusters` is a JSON list of the
+  // cluster IDs that a token can access, or NULL for all clusters.
   `
   CREATE TABLE people (
     id TEXT PRIMARY KEY,
@@ -319,7 +325,8 @@ const steps: readonly string[] = [
     UNIQUE (connection_id, repository)
   ) STRICT;
   `,
-  // Where a service last ran, and the temporary constraints that keep it there; both JSON.
+  // `location` records where a service last ran. `pin` records the temporary placement constraints that keep
+  // the service there. Both columns contain JSON.
   `
   CREATE TABLE service_locations (
     connection_id TEXT NOT NULL REFERENCES connections (id) ON DELETE CASCADE,
@@ -331,7 +338,8 @@ const steps: readonly string[] = [
     PRIMARY KEY (connection_id, service_id)
   ) STRICT;
   `,
-  // Recovery state of operations, small JSON documents by name, and alerts that belong to no cluster.
+  // Adds recovery state to interrupted operations, adds a key-value table for small JSON documents, and allows
+  // alerts that do not belong to a cluster.
   `
   ALTER TABLE unfinished_operations ADD COLUMN recovery TEXT;
   CREATE TABLE documents (name TEXT PRIMARY KEY, document TEXT NOT NULL) STRICT, WITHOUT ROWID;

@@ -18,8 +18,9 @@ interface CachedSecret {
 const row = z.object({ owner: z.string(), hop: z.number(), sealed: z.instanceof(Uint8Array) })
 
 /**
- * Builds the storage keys for secrets. The key for a connection is the connection ID. Each key has numbered
- * slots, which are called hops. If a key has only one secret, that secret is stored as hop 0.
+ * Builds the keys ("owners") under which secrets are stored. A connection uses its ID as its key. A key can
+ * hold several secrets in numbered slots. The slots are called hops, because an SSH connection stores one
+ * secret per hop. A single secret is stored as hop 0.
  */
 export const owners = {
   /** The credentials for a node that has custom connection settings (model/nodeLink.ts). */
@@ -49,8 +50,8 @@ export const owners = {
   /** The password of a CIFS share profile. */
   share: (profileId: string): string => `share:${profileId}`,
   /**
-   * A stack revision has two slots. Slot 0 holds the variables that were supplied with the stack's files. Slot
-   * 1 holds the digests of the stack's secrets.
+   * A stack revision stores two secrets. Hop 0 holds the variables that were supplied with the stack files, and
+   * hop 1 holds the digests of the stack's secrets.
    */
   revision: (revisionId: string): string => `revision:${revisionId}`,
   /** A swarm's unlock key. */
@@ -69,8 +70,8 @@ export const owners = {
 }
 
 /**
- * False for unlock keys and the variables of stack revisions, because Swarmdeck may hold the only copy of
- * them.
+ * Whether the user could enter this secret again if it were deleted. False for unlock keys and stack
+ * variables, because Swarmdeck may hold the only copy.
  */
 const canBeReentered = (owner: string): boolean =>
   !/^(swarm|backup|revision):|^setup:[^:]*:node:swarm$/.test(owner)
@@ -172,7 +173,7 @@ export class Secrets {
    * Encrypts and saves a secret. If encryption is unavailable, the secret lasts only for this session. The
    * desktop app encrypts with the keychain, and the web server encrypts with a key file. They store separate
    * copies, so neither overwrites the other.
-   * Errors: `store.failed`.
+   * Throws `store.failed` if the database write fails.
    */
   async save(owner: string, hop: number, secret: string): Promise<void> {
     this.#remember(owner, hop, { secret, saved: false })
@@ -184,7 +185,7 @@ export class Secrets {
     this.#remember(owner, hop, { secret, saved: true })
   }
 
-  /** Null entries leave the existing secret unchanged. Errors: `store.failed`. */
+  /** Saves an endpoint's secrets. A null entry leaves the saved secret unchanged. Throws `store.failed`. */
   async saveAll(owner: string, { hops, sudo = null }: EndpointSecrets): Promise<void> {
     for (const [hop, secret] of [...hops.entries(), [SUDO_HOP, sudo] as const])
       if (secret !== null) await this.save(owner, hop, secret)

@@ -1,5 +1,5 @@
-// Records the last known swarm ID of each connection. A locked manager does not report its swarm ID, which is needed to
-// find the saved unlock key.
+// Records the last known swarm ID of each connection. The ID is needed to look up the saved unlock key, and a
+// locked manager does not report it.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import { withStoreErrors } from './database.ts'
@@ -12,7 +12,7 @@ export interface SeenSwarms {
    * memory.
    */
   record(connectionId: string, swarmId: string): void
-  /** Call this when the connection's target changes. Errors: `store.failed`. */
+  /** Call this when the connection is pointed at a different host. Throws `store.failed`. */
   forget(connectionId: string): void
 }
 

@@ -112,7 +112,7 @@ const owners = (): unknown[] => {
   return rows.map(({ owner }) => owner)
 }
 
-test('deletes secrets by literal prefix, including those saved by the other host', async () => {
+test('deletes secrets by literal prefix, for both the desktop app and the web server', async () => {
   const desktop = await open()
   for (const owner of ['setup:a_1:m1', 'setup:a_1:', 'setup:a%1:m1', 'setup:ab1:m1'])
     await desktop.secrets.save(owner, 0, 'x')
@@ -123,7 +123,7 @@ test('deletes secrets by literal prefix, including those saved by the other host
   expect(owners()).toEqual(['setup:a%1:m1', 'setup:ab1:m1'])
 })
 
-test('a password entered in the browser host does not replace the desktop’s copy', async () => {
+test('a password saved by the web server does not replace the desktop app’s copy', async () => {
   const desktop = await open()
   await desktop.secrets.save('c1', 0, 'swarm')
   desktop.close()
@@ -147,7 +147,7 @@ test('a secret that cannot be encrypted still replaces the older secret', async 
   expect(owners()).toEqual([])
 })
 
-test('copies a secret only to an owner without one, even if it cannot be decrypted', async () => {
+test('copies a secret, even an undecryptable one, only if the target owner has no secret', async () => {
   const desktop = await open()
   await desktop.secrets.save('swarm:s1', 0, 'key')
   await desktop.secrets.save('backup:old', 0, 'key before')

@@ -12,12 +12,12 @@ export interface Store {
   readonly secrets: Secrets
   readonly audit: AuditLog
   readonly swarms: SeenSwarms
-  /** For modules that manage their own tables, such as node connections and setups. */
+  /** Direct access for modules that manage their own tables, such as node connections and cluster setup. */
   readonly database: DatabaseSync
   close(): void
 }
 
-/** Opens the database and decrypts its secrets. Errors: `store.failed`, in which case nothing is overwritten. */
+/** Opens the database and decrypts its secrets. On failure, throws `store.failed` and overwrites nothing. */
 export async function openStore(
   deps: Pick<AppDeps, 'dataDir' | 'secrets' | 'log' | 'isOneShot'>,
 ): Promise<Store> {

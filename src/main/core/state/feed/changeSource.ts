@@ -1,4 +1,5 @@
-// Streams the full cluster state to one watcher, then each change. Queued changes are merged.
+// Sends a subscriber the full cluster state, followed by each change. If the subscriber falls behind, the
+// pending changes are merged into one.
 import type { CoalescedSource } from '../../../../shared/contract/index.ts'
 import type { ClusterChange } from '../../../../shared/model/cluster.ts'
 import { mergeChanges, splitChange } from './clusterChanges.ts'
@@ -8,7 +9,7 @@ import { WakeableTimer } from '../../jobs/wakeableTimer.ts'
 export type Subscribe = (listener: (change: ClusterChange) => void) => () => void
 
 /**
- * @param first returns the current full state
+ * @param getFullState returns the current state as the first change of the stream
  * @param signal ends the stream without an error
  */
 export function changeSource(

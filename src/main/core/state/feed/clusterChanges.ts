@@ -4,7 +4,7 @@ import type { ClusterChange, ClusterHealth } from '../../../../shared/model/clus
 import { isFullySynced, type ClusterState } from '../clusterState.ts'
 import { clusterHealth } from '../health/health.ts'
 
-/** The full state. A watcher receives it first, and again after each resync. */
+/** Builds a change that carries the full state. Subscribers receive it first, and again after each resync. */
 export function toResetChange(state: ClusterState): ClusterChange {
   return {
     reset: true,
@@ -21,7 +21,10 @@ export function toResetChange(state: ClusterState): ClusterChange {
   }
 }
 
-/** Null if only `asOf` differs. Compares by identity, so unchanged objects must be reused. */
+/**
+ * Returns the change between two states, or null if only their timestamps differ. Objects are compared by
+ * identity, so `after` must reuse the unchanged objects from `before`.
+ */
 export function diffStates(before: ClusterState, after: ClusterState): ClusterChange | null {
   const nodes = diffMaps(before.nodes, after.nodes)
   const services = diffMaps(before.services, after.services)

@@ -1,5 +1,6 @@
-// Keeps a snapshot current while connected. Docker events trigger targeted reads, and regular polls cover
-// changes that have no events. Polls never overlap, and they slow down if Docker is slow.
+// Keeps the cluster state up to date while connected. A Docker event triggers a poll of the affected object
+// types, and periodic polls detect changes for which Docker sends no event. Polls never overlap, and they run
+// less often if Docker responds slowly.
 import type { Network } from '../../../../shared/model/network.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Service } from '../../../../shared/model/service.ts'
@@ -15,13 +16,13 @@ import { reuseIfEqual } from './reuseUnchanged.ts'
 import { withNetworks, withNodes, withServices, withTasks, type FeedSnapshot } from './feedSnapshot.ts'
 import { isUnstable, type TaskPollScheduler } from './taskPollScheduler.ts'
 
-/** Services carry the task counts, so they are polled most often. */
+/** Services are polled most often, because their replica counts reveal changes to their tasks. */
 const SERVICES_INTERVAL_MS = 1_500
 const NODES_INTERVAL_MS = 4_000
 const NETWORKS_AND_INFO_INTERVAL_MS = 30_000
 /**
- * A poll result stays fresh for this many times the duration of the poll. Slow swarms are therefore polled
- * less often.
+ * A poll result counts as up to date for the duration of the poll multiplied by this factor. For example, the
+ * result of a 200 ms poll is reused for 2 s. This reduces the load on slow swarms.
  */
 const MAX_AGE_FACTOR = 10
 
@@ -42,14 +43,14 @@ export class ClusterPoller {
   readonly #engine: Engine
   readonly #scheduler: TaskPollScheduler
   #fingerprints: ReadonlyMap<string, string>
-  /** The most recent raw responses. */
+  /** The last response bodies are saved, so that an identical response does not have to be parsed again. */
   #servicesResponse: Buffer = Buffer.alloc(0)
   #nodesResponse: Buffer = Buffer.alloc(0)
   #servicesAt = 0
   #nodesAt = 0
   #restAt = 0
   #requested: PollRequest = { services: false, nodes: false, rest: false }
-  /** The last completed poll of the services, in `performance.now()` milliseconds. */
+  /** The start time (from `performance.now()`) and duration of the last service poll, in milliseconds. */
   #lastPoll: { readonly began: number; readonly took: number }
   /** When an event or a caller last requested a poll. */
   #requestedAt = 0
@@ -135,8 +136,8 @@ export class ClusterPoller {
   }
 
   /**
-   * When a node goes down, schedules a task poll for the services on it. Docker still counts their tasks as
-   * running.
+   * Schedules a task poll for the services on any node that just went down. Their replica counts do not reveal
+   * the outage, because Docker still counts those tasks as running.
    */
   async #touchLost({ state }: FeedSnapshot, nodes: readonly SwarmNode[], signal: AbortSignal): Promise<void> {
     const lost = nodes.filter((node) => node.state === 'down' && state.nodes.get(node.id)?.state !== 'down')

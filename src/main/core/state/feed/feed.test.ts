@@ -272,8 +272,8 @@ describe('the task poll scheduler', () => {
   })
 })
 
-describe('Pulse.wait', () => {
-  it('resolves on a beat, even if the beat came first', async () => {
+describe('WakeableTimer.wait', () => {
+  it('resolves on wake(), even if wake() was called first', async () => {
     const pulse = new WakeableTimer()
     const { signal } = new AbortController()
     pulse.wake()

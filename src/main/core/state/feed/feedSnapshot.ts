@@ -24,9 +24,10 @@ export const withNetworks = (snapshot: FeedSnapshot, networks: readonly Network[
   withState(snapshot, { networks: reuseMapById(snapshot.state.networks, networks) })
 
 /**
- * @param changed new or changed services
- * @param present the ids of all existing services, or null if only some were polled
- * @param now milliseconds
+ * Applies polled services to the snapshot.
+ * @param changed the services that are new or have changed
+ * @param present the IDs of all existing services. Any other service is removed. Pass null to remove none.
+ * @param now the current time in milliseconds
  */
 export function withServices(
   snapshot: FeedSnapshot,
@@ -48,7 +49,7 @@ export function withServices(
 
 /**
  * Applies the polled tasks of some services and reevaluates their health.
- * @param now milliseconds
+ * @param now the current time in milliseconds
  * @param all the current tasks of all services, if the snapshot does not have them yet
  */
 export function withTasks(
@@ -72,7 +73,7 @@ export function withTasks(
     const exits = exitsOf.get(id) ?? noExits
     const context = { before, history, nodes, present }
     const known = service === undefined ? exits : updateExits(exits, service, list, context)
-    // Store no empty entries: there may be thousands of services, and most have no exits.
+    // Skip services without exits to save memory. There may be thousands of such services.
     if (known !== noExits) exitsOf.set(id, known)
     const after = reuseList(before, withRestarts(list, known))
     if (after !== before) updated.set(id, after)
@@ -91,7 +92,10 @@ export function withTasks(
   return { snapshot: withServices(known, affected, null, now), changed }
 }
 
-/** Copies start times from the previous poll, because Docker reports only a task's last state change. */
+/**
+ * Copies task start times from the previous poll. Docker reports only the time of a task's last state change,
+ * so the start time would otherwise be lost when the task exits.
+ */
 function withStartTimes(tasks: readonly Task[], before: readonly Task[] = []): readonly Task[] {
   const startTimes = new Map(
     before.flatMap(({ id, startedAt }) => (startedAt === null ? [] : [[id, startedAt]])),
@@ -130,7 +134,7 @@ function withoutTasks(snapshot: FeedSnapshot, gone: readonly string[]): FeedSnap
   return { ...next, tasksOf: without(snapshot.tasksOf), exitsOf: without(snapshot.exitsOf) }
 }
 
-/** Deletes by id instead of filtering, because there may be 100,000 tasks. */
+/** Copies the map and deletes by task ID, which is faster than filtering up to 100,000 tasks. */
 function omitServiceTasks(
   tasks: ClusterState['tasks'],
   services: Iterable<string>,

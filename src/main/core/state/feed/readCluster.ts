@@ -30,27 +30,30 @@ export interface SyncResult {
 
 export interface SyncDeps {
   readonly link: ClusterState['link']
-  /** The recorded task exits of a swarm. */
+  /** Returns the unexpected task exits that Swarmdeck recorded earlier for this swarm. */
   readonly exitsOf: (swarmId: string) => FeedSnapshot['exitsOf']
   /** Receives an early snapshot, not marked `synced`, if the tasks are slow to load. */
   readonly preview: (snapshot: FeedSnapshot) => void
   readonly needsAll: () => boolean
 }
 
-/** A preview is published if the tasks take longer than this. */
+/** If the tasks take longer than this to load, the nodes and services are published without waiting. */
 const PREVIEW_DELAY_MS = 500
-/** In swarms up to this size, tasks are requested early to save a round trip. Larger swarms load services first. */
+/**
+ * In swarms with up to this many nodes, tasks and services are requested in parallel to save a round trip.
+ * Larger swarms load the services first.
+ */
 const EAGER_TASKS_MAX_NODES = 50
 /** With this many tasks, loading is assumed to be slow. */
 const LARGE_SWARM_TASKS = 20_000
-/** If more than this fraction of services is unstable, load all tasks instead of a partial snapshot. */
+/** If more than this fraction of services is unstable, or of nodes is down, all tasks are loaded. */
 const MAX_UNSTABLE_RATIO = 1 / 4
 /** Tasks are processed in chunks to avoid blocking the event loop. */
 const SERVICES_PER_CHUNK = 500
 
 /**
- * GET /info, /swarm, /nodes, /services?status=true, /networks, /tasks.
- * @throws AppError `swarm.*` if there is no cluster to read
+ * Reads /info, /swarm, /nodes, /services, /networks and /tasks. Throws a `swarm.*` error if the host is not a
+ * manager of a working swarm.
  */
 export async function readCluster(
   engine: Engine,

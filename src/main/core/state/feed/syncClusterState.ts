@@ -1,4 +1,5 @@
-// Runs the feed for one connection: subscribes to events, syncs once, then polls until an error occurs.
+// Keeps one cluster's state in sync. It subscribes to Docker events, reads the full state once, and then
+// polls until an error occurs.
 import type { SwarmEvent } from '../../../../shared/model/cluster.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { streamEvents, withoutScope, type ScopedEvent } from '../read/events.ts'
@@ -9,15 +10,18 @@ import { readCluster } from './readCluster.ts'
 import type { TaskPollScheduler } from './taskPollScheduler.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 
-/** A burst of events triggers only one poll. */
+/** A short delay before each poll, so that a burst of events triggers only one poll. */
 const EVENT_DEBOUNCE_MS = 60
 const BUSY_POLL_MS = 1_000
 const IDLE_POLL_MS = 1_500
 const UNWATCHED_POLL_MS = 8_000
-/** Each poll fetches all services, even unchanged ones, so the interval grows with their number. */
+/** Each poll fetches every service, so the poll interval grows with the number of services. */
 const POLL_MS_PER_SERVICE = 0.5
 const MAX_POLL_MS = 15_000
-/** The maximum backoff grows with the number of objects, because large polls put more load on the manager. */
+/**
+ * After a slow poll, the next poll is delayed. The cap on that delay starts at this value and grows with the
+ * size of the swarm, because large polls put more load on the manager.
+ */
 const MIN_BACKOFF_LIMIT_MS = 3_000
 const BACKOFF_PER_OBJECT_MS = 5
 /**
@@ -33,12 +37,12 @@ export interface SyncClusterStateDeps {
   /** Waking this timer starts the next poll immediately. */
   readonly pulse: WakeableTimer
   current(): FeedSnapshot
-  /** Whether the cluster has a watcher or had a recent request. */
+  /** Whether a client is subscribed to the cluster state or has requested it recently. */
   isWatched(): boolean
   /** Whether a large swarm must also load the tasks of its stable services. */
   readonly needsAll: () => boolean
   publish(snapshot: FeedSnapshot): void
-  /** The recorded task exits of a swarm. */
+  /** Returns the unexpected task exits that Swarmdeck recorded earlier for this swarm. */
   readonly exitsOf: (swarmId: string) => FeedSnapshot['exitsOf']
   /** Receives an early snapshot while the tasks of a large swarm are still loading. */
   readonly preview: (snapshot: FeedSnapshot) => void
@@ -50,7 +54,8 @@ export interface SyncClusterStateDeps {
 }
 
 /**
- * Returns when the signal aborts. Also returns if the snapshot is partial and all tasks are now needed.
+ * Syncs until the signal aborts. It also returns if only some tasks are loaded and all are now needed, so that
+ * the caller can start a full sync.
  * @throws AppError such as `link.lost`, `swarm.*` or `timeout`
  */
 export async function syncClusterState(
@@ -143,7 +148,7 @@ async function listen(
         handleEvent(event, sink, deps)
       }
     } catch (error) {
-      // If the stream cannot be opened at all, Docker has a problem, so restart the feed.
+      // If the stream never opened, Docker itself has a problem. Rethrow, so that the caller starts a new sync.
       if (signal.aborted || opened === null) throw error
     }
     const openMs = performance.now() - (opened ?? 0)
@@ -161,7 +166,7 @@ function catchUp(sink: EventSink, deps: SyncClusterStateDeps, last: string | und
 
 function handleEvent(event: ScopedEvent, sink: EventSink, deps: SyncClusterStateDeps): void {
   if (event.scope === 'swarm') deps.onEvent(withoutScope(event))
-  // Containers connect and disconnect constantly, and that does not change the network.
+  // Ignore containers that join or leave a network. These events are frequent and do not change the network.
   if (event.type === 'network' && (event.action === 'connect' || event.action === 'disconnect')) return
   if (sink.poller === null) sink.hasEarlyEvents = true
   else schedulePoll(event, sink.poller, deps)
@@ -191,6 +196,6 @@ function schedulePoll(event: SwarmEvent, poller: ClusterPoller, deps: SyncCluste
   deps.pulse.wake()
 }
 
-/** Rejects when the promise does, and never resolves otherwise. */
+/** Returns a promise that rejects if `promise` rejects, and otherwise stays pending forever. */
 const rejectionOf = (promise: Promise<void>): Promise<never> =>
   promise.then(() => new Promise<never>(() => {}))

@@ -11,8 +11,8 @@ const FAST_POLL_PERIOD_MS = 5_000
 /** The longest poll interval for an unstable service whose tasks are not changing. */
 const MAX_UNSTABLE_INTERVAL_MS = 4_000
 /**
- * Limits the size of a poll in an unhealthy cluster. One place in the batch is reserved for the stable
- * service that each poll includes.
+ * Limits the size of a poll if many services are unhealthy. The `- 1` leaves room for the one stable service
+ * that is added to every poll.
  */
 const MAX_SERVICES_PER_POLL = MAX_BATCHED_SERVICES - 1
 
@@ -61,7 +61,7 @@ export class TaskPollScheduler {
     this.#entries.delete(id)
   }
 
-  /** The service ids to poll now, least recently polled first, plus one stable service. */
+  /** Returns the services that are due for a poll, least recently polled first, plus one stable service. */
   next(
     services: ReadonlyMap<string, Service>,
     tasksOf: (id: string) => readonly Task[] | undefined,

@@ -7,10 +7,10 @@ import { clusterHealth } from './health.ts'
 import { memoize } from '../../../../shared/util/memoize.ts'
 import { clusterStatistics } from '../statistics.ts'
 
-/** Any further findings are shown as a count, to keep the summary on one line. */
+/** The summary names this many health problems and only counts the rest, so that it fits on one line. */
 const MAX_SHOWN_FINDINGS = 2
 
-/** The fields that come from the cluster state. The alert store and the metrics supply the rest. */
+/** The summary fields derived from the cluster state. The omitted fields come from alerts and metrics. */
 export type LiveSummary = Omit<ConnectionSummary, 'since' | 'fullestDisk'>
 
 export function summarizeCluster(connectionId: string, state: ClusterState): LiveSummary {

@@ -4,7 +4,10 @@ import { isJob, type Service } from '../../../../shared/model/service.ts'
 import type { Task } from '../../../../shared/model/task.ts'
 import { getSlotKey } from '../taskOrder.ts'
 
-/** The newest task of each slot, if it completed. Empty for jobs, because Docker counts their completions. */
+/**
+ * Returns the newest task of each slot if that task has completed. Returns nothing for jobs, because Docker
+ * already counts their completed tasks.
+ */
 export function findCompletedTasks(
   service: Pick<Service, 'mode' | 'restart'>,
   tasks: readonly Task[],

@@ -1,4 +1,4 @@
-// In most of these cases, Docker's own counts are misleading.
+// Most of these tests cover situations in which Docker's replica counts are misleading.
 import { describe, expect, it } from 'vitest'
 import type { Service } from '../../../../shared/model/service.ts'
 import type { Task } from '../../../../shared/model/task.ts'
@@ -33,7 +33,7 @@ function task(
       since: time(since),
       ...overrides,
     }),
-    // Matches what `normalizeTask` does for a down node.
+    // Like `normalizeTask`, treat a task as stopped if its node is down.
     ...(overrides.nodeId === 'dead' ? { phase: 'ended' } : {}),
   }
 }

@@ -14,12 +14,12 @@ import { hasEnded } from '../taskPhase.ts'
 export interface EvaluationContext {
   readonly nodes: ReadonlyMap<string, SwarmNode>
   readonly exits: Exits
-  /** Milliseconds. */
+  /** The current time on the manager's clock, in milliseconds. */
   readonly now: number
 }
 
 /**
- * Fills in the counts, health and reason.
+ * Returns the service with corrected replica counts, its health and, if it is unhealthy, the reason.
  * @param tasks the service's full task history
  */
 export function evaluateService(
@@ -38,7 +38,7 @@ export function evaluateService(
     crashLoop: counted.desired === 0 ? null : detectCrashLoop(slots, now),
   }
   const health = serviceHealthOf(
-    // Treat a job's update as completed, because Docker never updates the rollback status of a job.
+    // Docker never marks the rollback of a job as finished, so ignore the update state of jobs.
     isJob(service) || isUpdateOver(evaluated, tasks)
       ? { ...evaluated, update: { state: 'completed' } }
       : evaluated,
@@ -108,7 +108,7 @@ function countReplicas(service: Service, tasks: readonly Task[], context: Evalua
   const running = Math.min(desired, open.filter(runs).length)
   const missing = desired - running
   const late = open.filter((slot) => !runs(slot) && isOverdue(slot[1], service, context)).length
-  // A slot without a task has been waiting since the last service update.
+  // If Docker has not created a replica's task yet, measure the wait from the last service update.
   const slotsWithoutTask = Math.max(0, missing - open.filter((slot) => !runs(slot)).length)
   const isTaskCreationOverdue = context.now - Date.parse(service.updatedAt) > START_GRACE_MS
   return {
@@ -141,17 +141,17 @@ function isNodeWanted(tasks: readonly Task[], { nodes }: EvaluationContext): boo
 
 /** Grace period before a starting or restarting replica counts as missing. */
 const START_GRACE_MS = 30_000
-/** "No suitable node" may be temporary while other tasks are moving. */
+/** Grace period for a "no suitable node" error, which may be temporary while other tasks are moving. */
 const PLACEMENT_GRACE_MS = 5_000
 const PULL_GRACE_MS = 10 * 60_000
-/** This many consecutive failures end the grace period early. */
+/** After this many failed starts in a row, a replica counts as missing even within the grace period. */
 const MAX_START_FAILURES = 4
 
-/** @param slotTasks the tasks of a slot that has no running task, newest first */
+/** Whether a replica is taking too long to start. `slotTasks` is its task history, newest first. */
 function isOverdue(slotTasks: readonly Task[], service: Service, { now }: EvaluationContext): boolean {
   const [newest] = slotTasks
   if (newest === undefined) return true
-  // The task was shut down or lost with its node. Docker replaces it immediately unless restarts are off.
+  // The task was shut down, or its node went down. Docker replaces it immediately unless restarts are off.
   if (newest.phase === 'ended') return service.restart === 'none'
   const lastGood = slotTasks.findIndex(
     (task) => task.phase === 'ended' || (task.phase !== 'pending' && ranPastStartup(task)),

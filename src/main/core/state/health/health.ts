@@ -1,5 +1,5 @@
-// Computes health findings from the cluster state alone. They are shared by the UI, the REST API, Prometheus
-// metrics and notifications.
+// Evaluates a cluster's health from its state, without contacting Docker. Each problem is reported as a
+// finding. The UI, the REST API, Prometheus metrics and notifications all use these findings.
 import { majority } from '../../../../shared/swarm/majority.ts'
 import type { ClusterHealth, HealthReason } from '../../../../shared/model/cluster.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
@@ -36,7 +36,7 @@ const finding = (input: FindingInput): Finding => ({
 /** Snapshots are immutable, so health is computed once per snapshot. */
 const healthCache = new WeakMap<ClusterState, ClusterHealth>()
 
-/** Critical reasons come first. */
+/** Returns the cluster's health, with critical problems listed first. */
 export function clusterHealth(state: ClusterState): ClusterHealth {
   const known = healthCache.get(state)
   if (known !== undefined) return known
@@ -143,7 +143,7 @@ function checkPressures(state: ClusterState): Finding[] {
   })
 }
 
-/** Reports services with local data and no backup. The finding is informational. */
+/** Reports services that have local data but no backup. This does not affect the overall health. */
 function checkBackups({ backups, services }: ClusterState): Finding[] {
   const names = [...(backups ?? [])].flatMap(([id, at]) =>
     at === null ? (services.get(id)?.name ?? []) : [],
@@ -186,7 +186,7 @@ function checkCertificate({ link, asOf }: ClusterState): Finding[] {
   ]
 }
 
-/** Skew affects only displayed times. Health is evaluated with the cluster's clock. */
+/** A wrong local clock affects only the displayed times, because health checks use the manager's clock. */
 const MAX_CLOCK_SKEW_SECONDS = 60
 
 function checkLocalClock({ info }: ClusterState): Finding[] {
@@ -203,7 +203,7 @@ function checkLocalClock({ info }: ClusterState): Finding[] {
   ]
 }
 
-/** Ignores differences in the patch version. */
+/** Reports nodes that run different Docker versions. Differences in the patch version are ignored. */
 function checkVersions(nodes: readonly SwarmNode[]): Finding[] {
   const byVersion = Map.groupBy(
     nodes.filter(({ engineVersion }) => engineVersion !== ''),
@@ -228,7 +228,7 @@ function checkVersions(nodes: readonly SwarmNode[]): Finding[] {
   ]
 }
 
-/** Reported only if a service publishes a port through the routing mesh. */
+/** Reports nodes that lack routing mesh support, but only if a service publishes a port through the mesh. */
 function checkRoutingMesh(state: ClusterState): Finding[] {
   const nodes = findNodesWithoutMesh(state)
   const uses = [...state.services.values()].filter((service) =>
@@ -307,7 +307,10 @@ function checkNode(node: SwarmNode, isReplaced: boolean, probe: ResourcePressure
       }),
     )
   } else if (isReplaced || (node.state === 'down' && probe?.hasLeft === true)) {
-    const counts = node.manager === null ? '' : ' Until then, the old entry counts as a manager that is down.'
+    const counts =
+      node.manager === null
+        ? ''
+        : ' Until you remove the old entry, the swarm counts it as a manager that is down.'
     found.push(
       finding({
         severity: isReplaced ? 'ongoing' : 'degraded',
@@ -316,7 +319,7 @@ function checkNode(node: SwarmNode, isReplaced: boolean, probe: ResourcePressure
           ? `${name} rejoined; remove its old entry`
           : `${name} left the swarm; its old entry can be removed`,
         remedy: isReplaced
-          ? `Nothing runs on the old entry.${counts}`
+          ? `No tasks run on the old node entry.${counts}`
           : `To bring the node back, add the server to the swarm again.${counts}`,
         action: {
           label: isReplaced ? 'Remove old entry' : `Remove ${name}`,
@@ -395,7 +398,10 @@ function checkDataLocation(
   ]
 }
 
-/** Reports a database volume that stays empty because it is mounted on a parent of the image's data path. */
+/**
+ * Reports a database whose data is not in its volume. This happens if the volume is mounted on a parent of the
+ * image's data directory, because Docker then stores the data in an anonymous volume.
+ */
 function checkDatabaseMount({ id, name, database }: Service): Finding[] {
   if (!database?.hiddenMount) return []
   return [
@@ -411,7 +417,6 @@ function checkDatabaseMount({ id, name, database }: Service): Finding[] {
   ]
 }
 
-/** Can be memoized, because the result depends only on the service. */
 const checkServiceOrJob = memoize((service: Service) =>
   isJob(service) || service.reason?.final === true ? checkJob(service) : checkService(service),
 )
@@ -435,7 +440,7 @@ function checkService(service: Service): Finding[] {
   const isDown = severity === 'critical'
   switch (health) {
     case 'crashLooping': {
-      // Remove the prefix, which would repeat the finding's text.
+      // Strip the "Crash looping" prefix from the reason, because `text` already says so.
       const because = common.because?.replace(/^Crash looping: /, '') ?? null
       return [
         finding({ ...common, because, severity, kind: 'crashLooping', text: `${name} is crash looping` }),
@@ -449,7 +454,7 @@ function checkService(service: Service): Finding[] {
       break
     case 'paused': {
       const what = update.state === 'rollback_paused' ? 'rollback' : 'update'
-      // Remove the prefix, which would repeat the finding's text.
+      // Strip the "The update is paused" prefix from the reason, because `text` already says so.
       const because = common.because?.replace(/^The \w+ is paused(?:: |$)/, '') || null
       const text = `the ${what} of ${name} is paused`
       found.push(finding({ ...common, because, severity: 'degraded', kind: 'updatePaused', text }))

@@ -112,8 +112,8 @@ const MOUNT_ERROR =
   /failed to mount local volume|error while mounting volume|VolumeDriver\.Mount|volume driver|populate volume|local volume: mount/i
 
 /**
- * Docker sets ownership and permissions when it populates an empty volume. This matches the error if the
- * file server denies that.
+ * When Docker populates an empty volume, it sets file ownership and permissions. This pattern matches the
+ * error that occurs if the file server denies those changes.
  */
 const OWNER_CHANGE_REFUSED = /\bl?ch(?:own|mod)\b.*(?:operation not permitted|permission denied)/i
 
@@ -158,5 +158,5 @@ export function parseMountFailure(error: string): MountFailure | null {
   return { outcome: found?.outcome ?? 'failed', cause, volume }
 }
 
-/** Docker repeats the mount options, including the password, in its errors. */
+/** Masks share passwords. Docker's mount errors quote the mount options, which include the password. */
 export const withoutMountPasswords = maskMountError

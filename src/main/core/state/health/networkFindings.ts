@@ -1,5 +1,5 @@
-// Health findings about packet loss between nodes. Routes that share a node are grouped, so that one blocked
-// port does not produce a finding for every other node.
+// Reports packet loss between nodes. Broken paths to or from the same node are grouped, so that one blocked
+// port is reported once instead of once per peer.
 import type { HealthReason } from '../../../../shared/model/cluster.ts'
 import type { BrokenRoute } from '../../../../shared/model/networkTest.ts'
 import { findUnreachableServices } from '../../../../shared/network/unreachableServices.ts'
@@ -18,7 +18,7 @@ export function networkFindings({
   services,
   tasks,
 }: Pick<ClusterState, 'brokenRoutes' | 'nodes' | 'services' | 'tasks'>): NetworkFinding[] {
-  // Packet loss is expected if a node is down.
+  // Ignore nodes that are not ready, because packet loss is expected there.
   const routes = brokenRoutes.filter(({ from, to }) =>
     [from, to].every((id) => nodes.get(id)?.state === 'ready'),
   )

@@ -1,4 +1,4 @@
-// Sustained resource pressure and other problems that metrics reveal on a node or service.
+// Describes node and service problems that are detected from metrics, such as a full disk or CPU throttling.
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import type { HealthReason } from '../../../../shared/model/cluster.ts'
 import type { NodeDisk } from '../../../../shared/model/nodeLink.ts'
@@ -21,8 +21,11 @@ export interface ResourcePressure {
   /** A node id or a service id. */
   readonly id: string
   /**
-   * The meaning depends on `kind`. It is an integer percentage, the number of OOM kills, the seconds by which
-   * the clock is ahead, or the days until expiry.
+   * The unit depends on `kind`:
+   * - `outOfMemory`: the number of OOM kills
+   * - `clockApart`: the seconds by which the node's clock is ahead
+   * - `certificateEnds`: the days until the certificate expires
+   * - disk, memory and CPU problems: an integer percentage
    */
   readonly amount: number
   /** Free bytes, or 0 if not applicable. */
@@ -38,7 +41,7 @@ export interface ResourcePressure {
 type Description = Pick<HealthReason, 'text' | 'because' | 'remedy'> & Partial<Pick<HealthReason, 'action'>>
 
 const HOUR_MS = 3_600_000
-/** As in `2 h` or `40 min`. */
+/** Returns text such as `2 h` or `40 min`. */
 const formatDuration = (ms: number): string =>
   ms >= HOUR_MS ? `${Math.round(ms / HOUR_MS)} h` : `${Math.max(1, Math.round(ms / 60_000))} min`
 
@@ -51,7 +54,7 @@ const diskUsageLabels: Record<NodeDisk['parts'][number]['kind'], string> = {
 }
 const MAX_DISK_CATEGORIES = 3
 
-/** As in `: images 31 GiB, volumes 22 GiB (billing_db 14 GiB)`. */
+/** Returns a suffix such as `: images 31 GiB, volumes 22 GiB (billing_db 14 GiB)`. */
 function describeDiskUsage(categories: NodeDisk['parts']): string {
   const labels = categories
     .filter(({ bytes }) => bytes > 0)
@@ -117,7 +120,7 @@ export const describeExpiry = (days: number): string =>
       ? 'expires today'
       : `expires in ${days} ${days === 1 ? 'day' : 'days'}`
 
-/** Null if the node or service no longer exists, or if the kind is reported elsewhere. */
+/** Returns null if the node or service is gone, and for `lost` and `noMesh`, which health.ts reports. */
 export function describePressure(
   pressure: ResourcePressure,
   { nodes, services }: Pick<ClusterState, 'nodes' | 'services'>,

@@ -9,7 +9,7 @@ import { getSlotKey } from '../taskOrder.ts'
 /** An unexpected task exit. Times are in milliseconds. */
 export interface Exit {
   readonly taskId: string
-  /** As in `shop_web.2`. */
+  /** The task name, such as `shop_web.2`. */
   readonly name: string
   readonly place: string
   readonly nodeId: string | null
@@ -17,13 +17,16 @@ export interface Exit {
   /** When the container started. Null if the task was never seen running. */
   readonly startedAt: number | null
   readonly at: number
-  /** As in `Exits with code 137 (killed)`. */
+  /** The reason for the exit, such as `Exits with code 137 (killed)`. */
   readonly why: string
-  /** Whether the container ran. A container that cannot start is not crash looping. */
+  /** Whether the container started. Failures to start do not count toward a crash loop. */
   readonly ran: boolean
   /** Exits in this slot since the last service update, including this one. */
   readonly count: Count
-  /** The streak of closely spaced crashes up to and including this one. Null if the container never ran. */
+  /**
+   * The streak of crashes that ends with this exit. Crashes belong to one streak if they are at most
+   * `LOOP_WINDOW_MS` apart. Null if the container never started.
+   */
   readonly series: (Count & { readonly since: number }) | null
 }
 interface Count {
@@ -33,7 +36,7 @@ interface Count {
 }
 
 export interface Exits {
-  /** The most recent exits, oldest first. Their counts include older exits. */
+  /** The most recent exits, oldest first. Each `count` also includes exits that were dropped from this list. */
   readonly list: readonly Exit[]
   /**
    * The slots with an incomplete history, because Docker pruned tasks before Swarmdeck saw them. Each value is
@@ -60,11 +63,14 @@ export interface ExitContext {
   /** The task history limit, or -1 for unlimited. */
   readonly history: number
   readonly nodes: ReadonlyMap<string, Pick<SwarmNode, 'updatedAt'>>
-  /** Returns all tasks, to check whether an exit was part of a Docker restart. If omitted, earlier results are reused. */
+  /**
+   * Returns the tasks of all services, which show whether a Docker restart caused an exit. If omitted, the
+   * result of the previous check is reused.
+   */
   readonly present?: () => Iterable<Task>
 }
 
-/** Adds the exits among `tasks` to the known exits. */
+/** Finds new unexpected exits in `tasks` and adds them to the recorded exits. */
 export function updateExits(
   known: Exits,
   service: Pick<Service, 'mode' | 'restart' | 'update'>,
@@ -82,7 +88,7 @@ export function updateExits(
     cut.set(place, Math.min(...group.map((task) => Date.parse(task.createdAt))))
     isTruncated = true
   }
-  // Recheck known exits too, because the node update that reveals a Docker restart may arrive in a later poll.
+  // Recheck recorded exits too, because evidence of a Docker restart may arrive one poll after the exit.
   const all = [...known.list, ...fresh]
   const [alone, stopped] = [new Set<string>(), new Set<string>()]
   for (const exit of all.filter((each) => coincidesWithNodeUpdate(each, nodes))) {
@@ -98,7 +104,10 @@ export function updateExits(
   return { list: pruneExits(withCounts(list, cut, changedAt(service))), cut, byEngine, alone }
 }
 
-/** Numbers the exits within each slot. The oldest known exit of a slot keeps its existing count. */
+/**
+ * Computes the restart count and crash streak of each exit. The oldest recorded exit of a slot keeps its
+ * count, because that count includes exits that are no longer in the list.
+ */
 function withCounts(list: readonly Exit[], cut: Exits['cut'], changed: number): Exit[] {
   const latest = new Map<string, Exit>()
   const latestSeries = new Map<string, NonNullable<Exit['series']> & { readonly at: number }>()
@@ -121,7 +130,7 @@ function withCounts(list: readonly Exit[], cut: Exits['cut'], changed: number): 
             ? null
             : running !== undefined && at - running.at <= LOOP_WINDOW_MS
               ? { since: running.since, restarts: running.restarts + 1, atLeast: running.atLeast }
-              : // If an earlier exit is known, the streak cannot have started before this one.
+              : // A new streak. Its count is exact unless earlier exits of this slot may be missing.
                 { since: at, restarts: 1, atLeast: isTruncated && last === undefined },
         }
     latest.set(place, next)
@@ -157,7 +166,7 @@ function otherTasksSurvived({ nodeId, at }: Exit, currentTasks: Iterable<Task>):
   return false
 }
 
-/** A task that failed, or that completed although the service should keep running. */
+/** Whether the task failed, or exited successfully although the service is meant to keep running. */
 function isUnexpectedExit(service: Pick<Service, 'mode' | 'restart'>, { phase }: Task): boolean {
   return phase === 'failed' || (phase === 'complete' && service.restart === 'any' && !isJob(service))
 }
@@ -176,7 +185,10 @@ export const toExit = (task: Task): Exit => ({
   series: null,
 })
 
-/** Whether the container failed to start. Checks the message, because Docker sets an exit code (126-128) anyway. */
+/**
+ * Whether the container failed to start. Only the error message shows this, because Docker reports an exit
+ * code (126-128) even for a container that never ran.
+ */
 export const neverStarted = ({ error }: Pick<Task, 'error'>): boolean =>
   error !== null && /starting container failed|failed to create (?:shim )?task/i.test(error)
 
@@ -236,12 +248,15 @@ const MINUTE_MS = 60_000
  */
 const LOOP_WINDOW_MS = 10 * MINUTE_MS
 const MIN_LOOP_EXITS = 3
-/** Ignore exits during this initial period, because the service's dependencies may still be starting. */
+/**
+ * A crash loop is not reported until this long after the first crash, because the service's dependencies may
+ * still be starting.
+ */
 const LOOP_GRACE_MS = 20_000
 
 /**
  * @param slots the result of `getCurrentExits`
- * @param now milliseconds
+ * @param now the current time in milliseconds
  */
 export function detectCrashLoop(slots: ReturnType<typeof getCurrentExits>, now: number): CrashLoop | null {
   const loops = slots.flatMap((exits) => {
@@ -270,7 +285,7 @@ function isLoop(exits: readonly Exit[], since: number, now: number): boolean {
   const isDense = exits.some(
     (exit, index) => exit.at - (exits[index + MIN_LOOP_EXITS - 1]?.at ?? -Infinity) <= LOOP_WINDOW_MS,
   )
-  // If a service used to crash within seconds, it counts as recovered once it has run for a minute or more.
+  // A service has recovered once it runs four times as long as its longest failed task (1 to 10 minutes).
   const longestRunMs = Math.max(...exits.map((exit) => exit.at - exit.createdAt))
   const recoveryMs = Math.min(LOOP_WINDOW_MS, Math.max(MINUTE_MS, 4 * longestRunMs))
   return isDense && now - last.at < recoveryMs

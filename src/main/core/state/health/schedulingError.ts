@@ -2,19 +2,22 @@
 import type { Service } from '../../../../shared/model/service.ts'
 
 interface Obstacle {
-  /** The number of nodes that this obstacle rules out. Null if Docker gives no count. */
+  /** The number of nodes that the scheduler rejected for this reason. Null if Docker gives no count. */
   readonly nodes: number | null
-  /** The message if this is the only obstacle. */
+  /** The message to show if the scheduler gave no other reason. */
   readonly alone: string
   /**
-   * Singular and plural descriptions of the obstacle. If a message lists several obstacles, each description
-   * follows a node count.
+   * The singular and plural text that follows the node count if the scheduler gave several reasons, as in
+   * "2 lack a required plugin".
    */
   readonly one: string
   readonly many: string
 }
 
-/** @param error as in `no suitable node (scheduling constraints not satisfied on 3 nodes; 1 node not available for new tasks)` */
+/**
+ * @param error Docker's message, such as
+ * `no suitable node (scheduling constraints not satisfied on 3 nodes; 1 node not available for new tasks)`
+ */
 export function describeSchedulingError(
   error: string,
   service: Pick<Service, 'constraints' | 'ports'>,

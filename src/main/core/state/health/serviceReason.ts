@@ -14,7 +14,7 @@ type Nodes = ReadonlyMap<string, Pick<SwarmNode, 'hostname'>>
 /**
  * Null if the service is in its desired state or the cause is not known yet.
  * @param tasks the service's full task history
- * @param now milliseconds
+ * @param now the current time in milliseconds
  */
 export function serviceReason(
   service: Service,
@@ -52,7 +52,7 @@ function describePause(service: Service, cause: Reason | null): Reason {
   return { ...cause, plain: `${what}: ${why}`, engine: engine ?? cause.engine }
 }
 
-/** As in `Crash looping: 12 restarts in 22 min, exit 137 (killed)`. */
+/** Returns text such as `Crash looping: 12 restarts in 22 min, exit 137 (killed)`. */
 function describeCrashLoop(
   { crashLoop, restart }: Service,
   tasks: readonly Task[],

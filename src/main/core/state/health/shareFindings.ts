@@ -1,5 +1,5 @@
-// Reports problems with mounted network shares. Each file server gets one finding, because its shares
-// usually fail together.
+// Reports problems with mounted network shares. Problems are grouped by file server, because the shares of
+// one server usually fail together.
 import type { HealthReason } from '../../../../shared/model/cluster.ts'
 import { isNearlyFull, usedPercent, type MountedShare } from '../../../../shared/model/share.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'

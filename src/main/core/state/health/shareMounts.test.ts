@@ -12,7 +12,7 @@ const mount = (device: string, volume: string, type: string, options: string, ro
   `${device} on ${root}/volumes/${volume}/_data type ${type} (${options})\n`
 const app = mount(':/app', 'app', 'nfs4', 'rw,hard,proto=tcp,clientaddr=192.0.2.9,addr=192.0.2.1')
 
-/** Fakes the output of the mount list, the `stat` script (which needs root) and the port script. */
+/** A fake host with canned output for `mount`, the `stat` script (which needs root) and the port check. */
 const node = (stat: string | Error, portStatus: number, mounts = app) =>
   fakeHost({
     run: (script, asRoot) => {
@@ -79,7 +79,7 @@ describe('checkShareMounts', () => {
     expect(host.ran.filter(({ asRoot }) => asRoot)).toHaveLength(1)
   })
 
-  it('does not blame a share that responds, or one that cannot be checked', async () => {
+  it('reports no problem for a share that responds or cannot be checked', async () => {
     expect(await findShareHang(node('nfs 4096 100 50', 124), 'node2', signal)).toBeNull()
     expect(await findShareHang(fakeHost({}), 'node2', signal)).toBeNull()
   })

@@ -1,5 +1,5 @@
-// Checks the NFS and CIFS volumes that are mounted on one node. It uses the node's shell, because Docker's volume list blocks
-// for as long as a share hangs.
+// Checks the NFS and CIFS volumes that are mounted on one node. It uses shell commands instead of the Docker
+// API, because Docker cannot list volumes while a share is hanging.
 import { AppError } from '../../../../shared/errors.ts'
 import type { MountedShare } from '../../../../shared/model/share.ts'
 import { mountOption } from '../../../../shared/storage/shareOptions.ts'

@@ -1,5 +1,5 @@
-// Reports websites that are down or whose certificate is expiring. Each service gets one finding of each kind, and
-// a failed proxy gets one finding for all of its sites.
+// Reports websites that are down or whose certificate expires soon. Problems are grouped by service. If the
+// reverse proxy has failed, all of its sites are reported as one problem.
 import type { HealthReason } from '../../../../shared/model/cluster.ts'
 import type { MonitoredSite } from '../../../../shared/model/site.ts'
 import type { ClusterState } from '../clusterState.ts'
@@ -60,8 +60,8 @@ export function siteFindings({
 }
 
 /**
- * Returns true if it is not yet known whether a service's websites have recovered. Either they have not been
- * checked, or they are down for another reason.
+ * Returns true if it is too early to report that a service's websites have recovered. That is the case if a
+ * site has not been checked yet, or if it is still down, possibly for a different reason.
  */
 export const isSiteRecoveryUnknown = ({ sites }: Pick<ClusterState, 'sites'>, id: string): boolean =>
   sites?.some(

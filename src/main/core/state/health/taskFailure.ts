@@ -57,7 +57,7 @@ export function describeTaskFailure(task: Task, { node, ports }: FailureContext)
   if (/no space left on device/i.test(error)) return `The disk is full${on}`
   const startFailure = describeStartFailure(error)
   if (startFailure !== null) return startFailure
-  // Rely on the message from Docker or the kernel, because exit code 137 also has other causes.
+  // Detect out-of-memory errors by their message. Exit code 137 is not enough, because it has other causes.
   if (/cannot allocate memory|out of memory|\bOOM(?:Killed)?\b/i.test(error)) return `Out of memory${on}`
   return describeExit(task, error, on)
 }
@@ -98,7 +98,7 @@ const exitCauses: Readonly<Record<string, string>> = {
   255: 'or its node restarted',
 }
 
-/** As in `exit 137 (killed)`. Null if the task has no exit code. */
+/** Returns text such as `exit 137 (killed)`, or null if the task has no exit code. */
 export function formatExitCode(task: Pick<Task, 'error' | 'exitCode'>): string | null {
   const code =
     /non-zero exit \((\d+)\)/.exec(task.error ?? '')?.[1] ??

@@ -16,8 +16,7 @@ export interface PastEvents {
   /** Swarm-scoped events, oldest first. */
   readonly events: readonly SwarmEvent[]
   /**
-   * No events after this time are missing from the list. The time uses the manager's clock. Null if Docker has
-   * no events.
+   * The list is complete from this time onward, according to the manager's clock. Null if Docker has no events.
    */
   readonly since: string | null
 }
@@ -26,7 +25,7 @@ export interface PastEvents {
 export async function readPastEvents(engine: Engine, signal: AbortSignal): Promise<PastEvents> {
   const query = {
     since: EPOCH_START,
-    // Use the manager's clock. A skewed local time would miss the newest events or make Docker block.
+    // Use the manager's clock. If `until` is too early, events are missed. If it is in the future, Docker waits.
     until: toSeconds(await readManagerTime(engine, signal)),
   }
   const found: ScopedEvent[] = []

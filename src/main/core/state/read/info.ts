@@ -17,7 +17,7 @@ export async function readClusterInfo(engine: Engine, signal: AbortSignal): Prom
   checkManager(info)
   const swarm = await requestJson(engine, { path: '/swarm', about: 'the swarm' }, signal).catch(
     (error: unknown) => {
-      // If /info reports an active manager but /swarm times out, there is no leader.
+      // This node is an active manager, so a timeout from GET /swarm means that the swarm has no leader.
       if (isManagerTimeout(error)) {
         throw new AppError(
           'swarm.noQuorum',

@@ -16,7 +16,7 @@ export type NodeHost = (nodeId: string, signal: AbortSignal) => Promise<Host>
 /** Nodes that do not respond within this time are listed in the result's `unread` field. */
 const NODE_TIMEOUT_MS = 8_000
 
-/** The raw Docker object, by id or name. GET /networks/{id}?verbose=true. Errors: `engine.notFound`. */
+/** Returns Docker's verbose inspect output for a network ID or name. Throws `engine.notFound`. */
 export async function inspectNetwork(
   engine: Engine,
   reference: string,
@@ -30,7 +30,7 @@ export async function inspectNetwork(
   throw new AppError('engine.notFound', `There is no ${about}.`)
 }
 
-/** GET /services. */
+/** Lists the services that are attached to the network. */
 export const attachedServices = (
   engine: Engine,
   network: { readonly id: string; readonly name: string },
@@ -38,7 +38,10 @@ export const attachedServices = (
 ): Promise<NetworkDetails['services']> =>
   collectFromServices(engine, (raw) => attachedService(network, raw), signal)
 
-/** GET /networks/{id}, GET /services, and GET /networks/{id} on each node. Errors: `engine.notFound`. */
+/**
+ * Inspects the network on the manager and on every ready node, because each node lists only its own
+ * containers. Throws `engine.notFound` if the network does not exist.
+ */
 export async function readNetworkDetails(
   engine: Engine,
   reference: string,

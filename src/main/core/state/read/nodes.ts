@@ -7,8 +7,8 @@ import type { ResponseComparer } from '../../docker/responseComparer.ts'
 import { normalizeNode } from '../records/nodeRecord.ts'
 
 /**
- * All nodes, managers first, then by name. GET /nodes.
- * @param repeated detects an unchanged response
+ * Lists all nodes, with managers first and each role sorted by hostname.
+ * @param comparer lets a poller skip parsing if the response is the same as last time
  */
 export async function listNodes(
   engine: Engine,
@@ -35,7 +35,7 @@ export async function getNode(engine: Engine, reference: string, signal: AbortSi
 }
 
 /**
- * The raw Docker object. GET /nodes/ID.
+ * Returns Docker's inspect output for a node ID or hostname.
  * @throws the same errors as getNode
  */
 export async function inspectNode(engine: Engine, reference: string, signal: AbortSignal): Promise<unknown> {
@@ -48,6 +48,6 @@ export async function inspectNode(engine: Engine, reference: string, signal: Abo
   return raw
 }
 
-/** Accepts short ids like those that Swarmdeck displays, but not a prefix of just a few characters. */
+/** Whether `reference` is a short form of the ID. Requires 8 characters, to avoid accidental matches. */
 export const isIdPrefix = (id: string, reference: string): boolean =>
   reference.length >= 8 && id.startsWith(reference)

@@ -1,4 +1,5 @@
-// The raw Docker service. The schemas name only the fields that actions use, and pass the rest through.
+// Schemas for a service as Docker returns it. They validate only the fields that Swarmdeck's actions use, and
+// preserve all other fields.
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../docker/engine.ts'
@@ -52,7 +53,7 @@ export const rawService = z.looseObject({
 })
 export type RawService = z.infer<typeof rawService>
 
-/** GET /services/{id or name}. Errors: `engine.notFound`. */
+/** Reads a service by ID or name. Throws `engine.notFound` if it does not exist. */
 export async function readService(
   engine: Engine,
   reference: string,

@@ -4,7 +4,7 @@ import { requestItems, requestJson } from '../../docker/readRequests.ts'
 import type { ResponseComparer } from '../../docker/responseComparer.ts'
 import { parseList } from '../../docker/fieldSchemas.ts'
 
-/** GET /services?status=true, which needs API 1.41 for the counts. */
+/** Lists services with their task counts. Docker reports these counts since API version 1.41. */
 export async function listRawServices(
   engine: Engine,
   ids: readonly string[],
@@ -19,7 +19,7 @@ export async function listRawServices(
 
 /**
  * Yields all services in batches as they arrive.
- * @param repeated detects an unchanged response
+ * @param comparer lets a poller skip parsing if the response is the same as last time
  */
 export const streamRawServices = (
   engine: Engine,

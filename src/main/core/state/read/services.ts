@@ -13,9 +13,9 @@ import { normalizeService } from '../records/serviceRecord.ts'
 import { updateExits, noExits, type Exits } from '../health/restarts.ts'
 import { listTasksOf } from './tasksByService.ts'
 
-/** Data from the cluster feed that Docker's responses lack: the restart history and the manager's clock. */
+/** Data that Swarmdeck tracks because Docker's service responses lack it: past exits and the manager's time. */
 export interface FeedHistory {
-  /** Includes tasks that Docker has pruned. */
+  /** Returns the service's unexpected task exits, including exits of tasks that Docker has pruned. */
   exits(serviceId: string): Exits
   /** The time on the manager's clock, in milliseconds. */
   now(): number
@@ -24,7 +24,7 @@ export const noHistory: FeedHistory = { exits: () => noExits, now: Date.now }
 /** The task history limit that `docker swarm init` sets. */
 const DEFAULT_TASK_HISTORY = 5
 
-/** All services, sorted by name. The objects are frozen so that their validation results can be cached. */
+/** All services, sorted by name. The array is frozen, so that the result of validating it can be cached. */
 export const servicesByName = ({ services }: Pick<ClusterState, 'services'>): Service[] => sorted(services)
 
 const sorted = memoize((services: ClusterState['services']) => {
@@ -34,7 +34,7 @@ const sorted = memoize((services: ClusterState['services']) => {
 })
 
 /**
- * One service by id or name. GET /services/ID, GET /services?status=true.
+ * Reads a service by ID or name, and evaluates its health from its tasks.
  * @throws AppError `engine.notFound`
  */
 export async function getService(
@@ -56,7 +56,7 @@ export async function getService(
 }
 
 /**
- * The raw Docker object. GET /services/ID.
+ * Returns Docker's inspect output for a service ID or name.
  * @throws the same errors as getService
  */
 export async function inspectService(

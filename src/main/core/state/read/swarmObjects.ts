@@ -10,8 +10,8 @@ import { parseList } from '../../docker/fieldSchemas.ts'
 import { configData, normalizeObject, objectUses } from '../records/objectRecord.ts'
 
 /**
- * Finds the services that use each secret or config, by its ID. Includes services that would use it after a
- * rollback.
+ * Returns a function that looks up which services use a secret or config. The result also lists the services
+ * that would use it after a rollback.
  */
 async function readUses(
   engine: Engine,
@@ -33,7 +33,7 @@ async function readUses(
   }
 }
 
-/** Sorted by name. GET /secrets or /configs, GET /services. */
+/** Lists all secrets or all configs, sorted by name, with the services that use them. */
 export async function listObjects(
   engine: Engine,
   kind: ObjectKind,
@@ -50,7 +50,7 @@ export async function listObjects(
     .sort((a, b) => byName(a.name, b.name))
 }
 
-/** `reference` is an id or a name. Errors: `engine.notFound`. */
+/** Reads a secret or config by ID or name. Throws `engine.notFound` if it does not exist. */
 export async function getObject(
   engine: Engine,
   kind: ObjectKind,
@@ -62,7 +62,7 @@ export async function getObject(
   return { ...object, ...(await readUses(engine, kind, signal))(object.id) }
 }
 
-/** The raw Docker object. GET /secrets/{id} or /configs/{id}. Errors: `engine.notFound`. */
+/** Returns Docker's inspect output for a secret or config. Throws `engine.notFound` if it does not exist. */
 export async function inspectObject(
   engine: Engine,
   kind: ObjectKind,
@@ -77,7 +77,7 @@ export async function inspectObject(
   throw new AppError('engine.notFound', `There is no ${about}.`)
 }
 
-/** Errors: `engine.notFound`. */
+/** Throws `engine.notFound` if the config does not exist. */
 export async function readConfig(
   engine: Engine,
   reference: string,

@@ -12,7 +12,7 @@ import { inspectService, noHistory, type FeedHistory } from './services.ts'
 import { listTasksOf } from './tasksByService.ts'
 
 /**
- * The service's task history, by slot and then newest first.
+ * Returns the service's task history, sorted by slot and then newest first.
  * @throws AppError `engine.notFound`
  */
 export async function listServiceTasks(

@@ -1,4 +1,4 @@
-// Reads the tasks of several services. Shared by the feed and by one-off reads.
+// Reads the tasks of several services at once, for both background polling and individual requests.
 import { AppError } from '../../../../shared/errors.ts'
 import { recordOf, textOf } from '../../../../shared/util/json.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
@@ -13,9 +13,9 @@ type ServiceRef = Pick<Service, 'id' | 'name' | 'mode'>
 type Nodes = ReadonlyMap<string, Pick<SwarmNode, 'hostname' | 'state'>>
 type Items = AsyncIterable<readonly unknown[]>
 
-/** The filter is part of the URL, and Docker limits its length. */
+/** IDs are sent in batches, because they are part of the URL and Docker limits the URL length. */
 const IDS_PER_REQUEST = 40
-/** With more services, one request for all tasks is cheaper than batches. */
+/** Above this number of services, one request for all tasks is cheaper than several filtered requests. */
 export const MAX_BATCHED_SERVICES = 3 * IDS_PER_REQUEST
 const request = { path: '/tasks', about: 'the tasks' }
 
@@ -79,7 +79,10 @@ export async function tasksByService(
   return found
 }
 
-/** Docker rejects the whole filter if one id no longer exists, so bisect the batch to isolate that id. */
+/**
+ * Requests tasks in batches of IDs. Docker rejects a whole batch if one ID no longer exists. Such a batch is
+ * split in half and retried until only the missing ID is left out.
+ */
 async function* inBatches(
   engine: Engine,
   by: 'service' | 'node',

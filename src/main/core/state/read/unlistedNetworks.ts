@@ -4,7 +4,7 @@ import type { Engine } from '../../docker/engine.ts'
 import { requestJson } from '../../docker/readRequests.ts'
 
 /**
- * One GET /networks/{id} per network. Unreadable networks are omitted, because callers can fall back to the id.
+ * Inspects each network. A network that cannot be read is omitted, because callers can show its ID instead.
  * @param ids may contain duplicates
  * @throws AppError `cancelled`
  */

@@ -86,7 +86,7 @@ export function checkManager(rawInfo: unknown): void {
   }
 }
 
-/** Smaller differences are ignored, because request latency can cause them. */
+/** Clock differences below this value are ignored, because request latency alone can cause them. */
 const CLOCK_TOLERANCE_SECONDS = 5
 
 /** @param readAt the local time at which Docker reported `systemTime`, in milliseconds */

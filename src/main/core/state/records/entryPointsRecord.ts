@@ -1,4 +1,5 @@
-// Reads Traefik's entry points from its container spec. Entry points in a configuration file are not visible there.
+// Reads Traefik's entry points from its arguments or environment variables. Entry points that are defined in
+// a configuration file cannot be detected.
 import { z } from 'zod'
 import type { Service } from '../../../../shared/model/service.ts'
 import { list } from '../../docker/fieldSchemas.ts'

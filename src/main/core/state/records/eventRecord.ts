@@ -20,8 +20,8 @@ const idOf = (
 ): string => fields.join('-')
 
 /**
- * Builds an event ID for an object change.
- * @param time the object's nanosecond timestamp
+ * Builds an event ID from an object's timestamp, in the same format as the IDs of events that Docker sends.
+ * @param time an ISO timestamp with nanosecond precision
  */
 export function eventId(time: string, type: string, action: string, actorId: string): string {
   const [, fraction = ''] = /\.(\d+)/.exec(time) ?? []
@@ -35,7 +35,7 @@ export function normalizeEvent(raw: unknown): SwarmEvent & { readonly scope: str
   const actorId = record.Actor?.ID ?? ''
   const attributes = record.Actor?.Attributes ?? {}
   const type = eventType.parse(record.Type)
-  // Nanoseconds do not fit a JavaScript number exactly; milliseconds do
+  // Convert to milliseconds, because a JavaScript number cannot hold a nanosecond timestamp exactly.
   const milliseconds = record.timeNano > 0 ? Math.floor(record.timeNano / 1e6) : record.time * 1000
   return {
     id: idOf(record.timeNano, record.Type, record.Action, actorId),

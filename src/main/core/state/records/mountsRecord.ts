@@ -1,4 +1,4 @@
-// Parses a task template's mounts leniently, and determines which data they store on a node.
+// Parses a service's mounts and determines which of them store data on a node. Missing fields are tolerated.
 import { z } from 'zod'
 import type { ServiceData } from '../../../../shared/model/service.ts'
 import { volumeKind } from '../../../../shared/storage/shareOptions.ts'

@@ -48,7 +48,7 @@ const settingsRecord = z.object({
   IPAM: z.object({ Driver: text, Config: list(z.object({ AuxiliaryAddresses: labelMap })) }).nullish(),
 })
 
-/** `network.create` does not support `--config-from`, auxiliary addresses or IPAM plugins. */
+/** Detects settings that Swarmdeck cannot recreate: `--config-from`, auxiliary addresses and IPAM plugins. */
 export function hasUnsupportedSettings(raw: unknown): boolean {
   const { ConfigFrom, IPAM } = parseRecord(settingsRecord, raw, 'a network')
   const reserved = (IPAM?.Config ?? []).some((pool) => Object.keys(pool.AuxiliaryAddresses).length > 0)
@@ -67,7 +67,10 @@ const attachedRecord = z.object({
   Endpoint: z.object({ VirtualIPs: list(z.object({ NetworkID: text, Addr: text })) }).nullish(),
 })
 
-/** Returns the service if it uses the network. Publishing a routing mesh port counts as using `ingress`. */
+/**
+ * Returns a one-item list if the service uses the network, or else an empty list. A service that publishes a
+ * port through the routing mesh counts as using the ingress network.
+ */
 export function attachedService(
   network: { readonly id: string; readonly name: string },
   raw: unknown,

@@ -31,7 +31,7 @@ export function normalizeNetwork(raw: unknown): Network {
     ingress: record.Ingress,
     internal: record.Internal,
     attachable: record.Attachable,
-    // `--opt encrypted` stores an empty value
+    // `--opt encrypted` stores an empty string, so any value other than "false" means encrypted.
     encrypted: encrypted !== undefined && encrypted !== 'false',
     subnets: (record.IPAM?.Config ?? []).map((pool) => pool.Subnet).filter((subnet) => subnet !== ''),
     stack: stackOf(record.Labels),

@@ -68,7 +68,7 @@ export interface ObjectUse {
 }
 
 /**
- * The references in a service's current and previous spec.
+ * Lists the secrets or configs that a service refers to in its current and previous specs.
  * @param raw an entry of GET /services
  */
 export function objectUses(kind: ObjectKind, raw: unknown): readonly ObjectUse[] {
@@ -87,7 +87,7 @@ export function objectUses(kind: ObjectKind, raw: unknown): readonly ObjectUse[]
       isPreviousSpec: spec !== Spec,
     })
     return [
-      // Skip config references without a file, which belong to the credential spec.
+      // A config reference without a file is a Windows credential spec, which is handled below.
       ...files.flatMap(({ id, File }) =>
         File ? use(id, { target: File.Name, uid: File.UID, gid: File.GID, mode: File.Mode }) : [],
       ),

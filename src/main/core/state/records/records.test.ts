@@ -76,7 +76,7 @@ describe('a service', () => {
     })
   })
 
-  it('that is a finished job is complete, regardless of DesiredTasks', () => {
+  it('is complete if it is a finished job, regardless of DesiredTasks', () => {
     expect(byName('read_job')).toMatchObject({
       mode: { kind: 'replicated-job', total: 3, concurrent: 2 },
       health: 'complete',
@@ -86,7 +86,7 @@ describe('a service', () => {
     expect(byName('read_gjob')).toMatchObject({ mode: { kind: 'global-job' }, health: 'complete' })
   })
 
-  it('that is scaled to 0 is stopped', () => expect(byName('read_zero').health).toBe('stopped'))
+  it('is stopped if it is scaled to 0', () => expect(byName('read_zero').health).toBe('stopped'))
 
   it('reads its update and whether it can be rolled back', () => {
     const raw = services.find((each) => each.Spec.Name === 'read_web')
@@ -140,7 +140,7 @@ describe('a task', () => {
     expect(global.sort()).toEqual(['read_global.node1', 'read_global.node2', 'read_global.node3'])
   })
 
-  it('of a job can have slot 0, which Docker omits', () => {
+  it('gets slot 0 if it belongs to a job and Docker omits the slot', () => {
     expect(tasksOf('read_job').map((each) => each.slot)).toContain(0)
   })
 
@@ -168,7 +168,7 @@ describe('a task', () => {
     expect(normalizeTask(raw, names)).toMatchObject({ state: 'new', phase: 'pending', name: 'read_web' })
   })
 
-  it('that attaches a plain container to a network belongs to no service', () => {
+  it('belongs to no service if it only attaches a standalone container to a network', () => {
     expect(normalizeTask({ ID: 't1', DesiredState: 'running' }, names)).toBeNull()
   })
 })
@@ -185,7 +185,7 @@ describe('a node', () => {
     expect(first?.plugins).toContainEqual({ type: 'Network', name: 'overlay' })
   })
 
-  it('counts its generic resources, with each named resource as one', () => {
+  it('counts each named generic resource as one unit', () => {
     const named = (Value: string) => ({ NamedResourceSpec: { Kind: 'gpu', Value } })
     const GenericResources = [
       named('UUID1'),
@@ -196,7 +196,7 @@ describe('a node', () => {
     expect(normalizeNode(raw).generic).toEqual({ gpu: 2, ssd: 3 })
   })
 
-  it('that has not reported yet has no description', () => {
+  it('has no description until it first reports to a manager', () => {
     expect(normalizeNode({ ID: 'n1', Spec: { Role: 'worker', Availability: 'active' } })).toMatchObject({
       hostname: '',
       state: 'unknown',

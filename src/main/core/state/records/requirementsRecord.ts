@@ -3,7 +3,7 @@ import { z } from 'zod'
 import type { TaskNeeds } from '../../../../shared/model/service.ts'
 import { list, text, numberOrZero } from '../../docker/fieldSchemas.ts'
 
-/** Counts by kind. A named resource, such as a GPU with a UUID, counts as one. */
+/** Totals generic resources by kind. A named resource, such as a GPU with a UUID, counts as one unit. */
 export const genericResources = list(
   z.object({
     DiscreteResourceSpec: z.object({ Kind: text, Value: numberOrZero }).nullish(),
@@ -56,7 +56,7 @@ export const requirementsRecord = z
       memoryBytes: reserved?.MemoryBytes ?? 0,
       generic: reserved?.GenericResources ?? {},
       maxPerNode: template?.Placement?.MaxReplicas ?? 0,
-      // The scheduler ignores CPU variants.
+      // Remove duplicates. Platforms that differ only in CPU variant are the same to Swarm's scheduler.
       platforms: [
         ...new Set((template?.Placement?.Platforms ?? []).map((each) => `${each.OS}/${each.Architecture}`)),
       ],

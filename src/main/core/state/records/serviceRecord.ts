@@ -1,4 +1,5 @@
-// Parses a service from GET /services?status=true. Its `reason` is derived later, from its tasks.
+// Parses a service from GET /services?status=true. The `reason` field, which explains why a service is
+// unhealthy, is filled in later from the service's tasks.
 import { z } from 'zod'
 import { isTraefik } from '../../../../shared/apps/proxyService.ts'
 import { databaseKindOf, databaseStorage } from '../../../../shared/databases/databaseStorage.ts'
@@ -106,7 +107,7 @@ const fingerprintRecord = z.object({
     .nullish(),
 })
 
-/** Detects changes from the version and task counts, without parsing the whole service. */
+/** Builds a fingerprint from the version and task counts, to detect changes without parsing the full service. */
 export function getServiceFingerprint(raw: unknown): { readonly id: string; readonly mark: string } {
   const record = parseRecord(fingerprintRecord, raw, 'a service')
   const counts = record.ServiceStatus
@@ -135,7 +136,7 @@ export function normalizeService(raw: unknown): Service {
     mode,
     restart: template?.RestartPolicy?.Condition ?? 'any',
     running,
-    // After a replicated job has completed, Docker still reports MaxConcurrent as its number of desired tasks.
+    // Compute this value for replicated jobs, because Docker reports MaxConcurrent even after a job completes.
     desired:
       mode.kind === 'replicated-job'
         ? Math.max(0, Math.min(mode.concurrent, mode.total - completed))
@@ -188,7 +189,7 @@ function databaseIn({ Spec }: ServiceRecord, raw: unknown): { database?: Databas
   return database === null ? {} : { database }
 }
 
-/** The start period, plus the time for enough failed checks to mark the task unhealthy. */
+/** The longest time until Docker marks a new task unhealthy: the start period plus all health check retries. */
 function healthCheckMs(check: z.output<typeof healthCheck> | null | undefined): number {
   if (!check || check.Test[0] === 'NONE') return 0
   const interval = check.Interval || 30e9

@@ -39,7 +39,10 @@ export interface TaskNames {
   readonly nodeName: (id: string) => string | undefined
   /** If omitted, all nodes are assumed to be up. */
   readonly isNodeDown?: (id: string) => boolean
-  /** Interns strings that many tasks repeat, such as the image, because 100,000 tasks may be in memory. */
+  /**
+   * Deduplicates strings that many tasks repeat, such as the image name. This saves memory in swarms with
+   * 100,000 tasks.
+   */
   readonly shared?: (text: string) => string
 }
 
