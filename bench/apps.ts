@@ -1,5 +1,6 @@
-// Times a deploy from the commit until every node serves the new version. The baseline is `docker build`,
-// `docker save | docker load` and `docker service update`. The change is small and the base image is large.
+// Measures the time from a Git commit until every node serves the new version of an app. Swarmdeck is
+// compared with `docker build`, `docker save | docker load` and `docker service update`. Each commit changes
+// one small file on top of a large base image.
 import { execFile } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -28,7 +29,7 @@ interface Method {
   readonly close: () => Promise<unknown>
 }
 
-/** @param rounds deploys per method (default 5) */
+/** @param rounds how many times each method deploys the app */
 export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> {
   const lab = await findLab()
   const repository = mkdtempSync(join(tmpdir(), 'swarmdeck-bench-'))
@@ -97,7 +98,7 @@ async function buildBaseImage(onNode1: (...args: string[]) => Promise<string>): 
   )
 }
 
-/** Resolves when every node responds with the content in `page`. */
+/** Resolves when every node serves the text `page` at /page.txt. */
 async function waitUntilServed({ net }: BenchLab, port: number, page: string): Promise<void> {
   await Promise.all(
     nodes.map(async (node) => {
@@ -117,8 +118,9 @@ async function waitUntilServed({ net }: BenchLab, port: number, page: string): P
 }
 
 /**
- * The lab has no routing mesh, so each task publishes a host port and all tasks are replaced at once.
- * The grace period is 0 because the lab's web server ignores the stop signal. The default grace period would
+ * The test swarm has no routing mesh, so each task publishes a host port. An old task must therefore stop
+ * before its replacement starts. All tasks are replaced at once.
+ * The grace period is 0 because the test web server ignores the stop signal. The default grace period would
  * add 10 s to each update.
  */
 const updateFlags = ['--update-order', 'stop-first', '--update-parallelism', '0', '--stop-grace-period', '0s']

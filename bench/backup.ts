@@ -1,6 +1,6 @@
 // Compares Swarmdeck with tar and zstd at backing up a 1 GB volume over SSH, both with unlimited bandwidth and
 // at 100 Mbit/s.
-// BENCH_BACKUP_MB sets another size for a trial run, which does not replace the recorded results.
+// Set BENCH_BACKUP_MB to try another volume size. Such a run does not overwrite results/backup.md.
 import '../src/main/core/platform/v8MemoryFlags.ts'
 import { execFile, execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
@@ -25,7 +25,7 @@ interface Method {
   backUp(): Promise<void>
 }
 
-/** @param rounds backups per method (default 3) */
+/** @param rounds how many times each method backs up the volume */
 export async function bench({ rounds = 3 }: { rounds?: number }): Promise<void> {
   const lab = await findLab(1)
   const script = join(import.meta.dirname, '..', 'e2e', 'lab', 'lab.sh')
@@ -89,7 +89,7 @@ export async function bench({ rounds = 3 }: { rounds?: number }): Promise<void> 
   }
 }
 
-/** Runs the methods in turn. The first one is the baseline. */
+/** Times each backup method and returns a Markdown table. The ratios are relative to the first method. */
 async function measure(methods: readonly Method[], rounds: number): Promise<string> {
   const results = methods.map((method) => ({ method, times: [] as number[], stored: 0, memory: 0 }))
   for (let round = 0; round < rounds; round += 1)

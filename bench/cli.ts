@@ -1,5 +1,6 @@
-// Times whole processes: `swarmdeck --help` against an empty Node.js, and `swarmdeck deploy` against
-// `docker stack deploy --detach=false`. Both deploys wait until every task runs.
+// Times two CLI commands from process start to exit. `swarmdeck --help` is compared with a Node.js process
+// that does nothing. `swarmdeck deploy` is compared with `docker stack deploy --detach=false`. Both deploy
+// commands wait until every task is running.
 import { execFile } from 'node:child_process'
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { cpus, loadavg } from 'node:os'
@@ -49,7 +50,7 @@ export async function bench({ rounds = 3 }: { rounds?: number }): Promise<void> 
   if (SERVICE_COUNT === 20) writeFileSync(join(import.meta.dirname, 'results/cli.md'), text)
 }
 
-/** Alternates the order of the two commands. Returns their medians and the ratio. */
+/** Times two commands, alternating which runs first. Returns both median times and their ratio, as text. */
 async function compare(rounds: number, runs: readonly [Run, Run], cleanUp?: Run): Promise<string[]> {
   const samples: [number[], number[]] = [[], []]
   for (let round = 0; round < rounds; round += 1)
@@ -82,7 +83,7 @@ async function compareDeploys(rounds: number): Promise<string[]> {
     )
     const timeout = DEPLOY_TIMEOUT_MS
     const docker = (...args: string[]) => execute(DOCKER, [...host, 'stack', ...args], { env, timeout })
-    // Each run has its own stack, because a removed network lingers for a moment.
+    // Each run uses a new stack name, because the network of a removed stack takes a moment to disappear.
     let run = 0
     const deploy = () => ['deploy', '--detach=false', '-q', '-c', file, `benchcli${++run}`]
     const swarmdeck = () =>

@@ -23,8 +23,8 @@ const SIMULATED_HOUR_MS = 3_600_000 / SPEED_FACTOR
 const NODE_COUNT = 10
 const SERVICE_COUNT = 100
 /**
- * The warm-up lets every size-limited history fill up. Otherwise, their growth would look like a memory
- * leak.
+ * Swarmdeck keeps several histories of limited size. The warm-up lets them fill up before the measurement
+ * starts, so that their growth is not mistaken for a memory leak.
  */
 const WARM_UP_HOURS = 4
 /**
@@ -33,7 +33,7 @@ const WARM_UP_HOURS = 4
  */
 const UPDATED_SERVICE_COUNT = 8
 
-/** @param rounds hours after the warm-up (default 8) */
+/** @param rounds the number of simulated hours to measure after the warm-up */
 export async function bench({ rounds = 8 }: { rounds?: number }): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-hours-'))
   const socket = join(folder, 'docker.sock')
@@ -84,8 +84,8 @@ export async function bench({ rounds = 8 }: { rounds?: number }): Promise<void> 
 }
 
 /**
- * Updates a service every 5 simulated minutes, and drains or reactivates a node every 30. Resolves to the
- * number of updates.
+ * Updates a service every 5 simulated minutes, and drains or reactivates a node every 30 simulated minutes.
+ * Runs until `signal` aborts, then resolves to the number of service updates.
  */
 async function generateChanges(docker: Dockerode, signal: AbortSignal): Promise<number> {
   let updates = 0
@@ -100,7 +100,7 @@ async function generateChanges(docker: Dockerode, signal: AbortSignal): Promise<
           .getService(service.ID)
           .update({ ...service.Spec, version: service.Version.Index, TaskTemplate: forced })
       } catch (error) {
-        // The previous rollout changed the service's version after it was read.
+        // A rollout that was still in progress changed the service's version. Read the service again and retry.
         if (String(error).includes('out of sequence')) continue
         throw error
       }

@@ -18,7 +18,7 @@ const CLUSTER_COUNT = 20
 const NODE_COUNT = 10
 const SERVICE_COUNT = 100
 const large = { nodes: 500, services: 10_000 }
-/** The delay between the sync of the last cluster and the start of the measurement. */
+/** How long to wait after the last cluster has loaded before the measurement starts. */
 const SETTLE_MS = 60_000
 
 interface IdleUsage {

@@ -18,11 +18,11 @@ const ADDED_LATENCY_MS = 50
 const SERVICE_COUNT = 6
 /** A pause before each sample, so that the previous method's connections and processes can close. */
 const SETTLE_MS = 100
-/** Several requests are sent in a row to measure the latency without cold-start overhead. */
+/** The number of requests that are sent without a pause, to measure the latency without cold-start overhead. */
 const BACK_TO_BACK_REQUESTS = 5
 const script = join(import.meta.dirname, '..', 'e2e', 'lab', 'lab.sh')
 
-/** @param rounds requests per method and node (default 20) */
+/** @param rounds how many requests each client sends to each node */
 export async function bench({ rounds = 20 }: { rounds?: number }): Promise<void> {
   // Only managers can list services.
   process.env['MANAGERS'] ??= '3'
@@ -79,7 +79,7 @@ interface Measurement {
   readonly methods: ReadonlyArray<{ readonly name: string; readonly stats: Stats }>
   /** Swarmdeck's request times with no pause between requests. */
   readonly backToBack: Stats
-  /** A raw TCP round trip through the delay proxy. Null without the proxy. */
+  /** The times of plain TCP round trips through the delay proxy. Null if no latency was added. */
   readonly roundTrip: Stats | null
 }
 

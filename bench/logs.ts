@@ -32,11 +32,11 @@ interface FrameStats {
 }
 
 interface LiveStats extends FrameStats {
-  /** CPU time, not wall time. */
+  /** The CPU time (not the elapsed time) of the longest task on the page's main thread. */
   readonly longestTask: number
 }
 
-/** @param rounds reads of the history per method (default 5) */
+/** @param rounds how many times Swarmdeck and the Docker CLI each read the existing lines */
 export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> {
   await ensureBuilt()
   const inUse = await findLab(1)
@@ -85,9 +85,10 @@ async function createLoggingService(lab: Lab, name: string, program: string): Pr
 }
 
 /**
- * Sets the CPU priority of the lab node, because a real node would not compete with the benchmark for CPU.
- * Linux schedules by session (autogroup) first, so the priority is set per session. The session that runs this
- * command is skipped, because the benchmark runs in it too.
+ * Sets the CPU priority (nice value) of the test node's processes. The test node runs on this machine and
+ * competes with the benchmark for CPU time, which a real node would not do.
+ * Linux divides CPU time between sessions (autogroups) first, so the priority is set per session. The session
+ * that runs this command is skipped, because the benchmark belongs to the same session.
  */
 const setNodePriority = (lab: Lab, nice: number): Promise<string> =>
   lab.exec(
@@ -157,7 +158,8 @@ async function measurePage(page: Page, lab: Lab, id: string): Promise<readonly [
   await lines.getByText(`request ${HISTORY_LINES} `).waitFor()
   const read = performance.now() - start
 
-  // Keeps the rate per second constant, however long printing takes.
+  // After every LINES_PER_SECOND lines, the awk program waits for the next second. This keeps the log rate
+  // constant, regardless of how fast the lines are printed.
   const step = LINES_PER_SECOND / 20
   const waitForNextSecond = `while(systime()<=now)system("usleep 5000"); now=systime()`
   const each = `if(i%${step}==0){fflush(); system("usleep 30000")} if(i%${LINES_PER_SECOND}==0){${waitForNextSecond}}`
@@ -171,7 +173,7 @@ async function measurePage(page: Page, lab: Lab, id: string): Promise<readonly [
   return [read, { ...result, longestTask: Math.max(...tasks) }]
 }
 
-/** Runs in the page. */
+/** Runs in the browser. Records the time between frames for `duration` milliseconds. */
 async function watchFrames(duration: number): Promise<FrameStats> {
   const lastShownLine = (): number => {
     const texts = [...document.querySelectorAll('[data-log-lines] [data-cell]')].map(
@@ -201,7 +203,6 @@ async function watchFrames(duration: number): Promise<FrameStats> {
   }
 }
 
-/** In bytes. */
 function peakMemory({ pid }: BrowserHost): number {
   const [, size = '0'] = /VmHWM:\s+(\d+) kB/.exec(readFileSync(`/proc/${pid}/status`, 'utf8')) ?? []
   return Number(size) * 1024

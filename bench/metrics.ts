@@ -1,4 +1,5 @@
-// Compares the CPU cost of collecting metrics on a node with many containers: Swarmdeck against `docker stats`.
+// Compares how much CPU time Swarmdeck and `docker stats` need to collect metrics on a node with many
+// containers.
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { cpus, loadavg, release, totalmem } from 'node:os'
@@ -18,7 +19,7 @@ const node = 'node2'
 const POLL_INTERVAL_MS = 5_000
 const script = join(import.meta.dirname, '..', 'e2e', 'lab', 'lab.sh')
 
-/** @param rounds samples per method (default 12) */
+/** @param rounds how many times each method collects the metrics */
 export async function bench({ rounds = 12 }: { rounds?: number }): Promise<void> {
   const lab = await findLab(2)
   const exec = (target: string, ...args: string[]): string =>
@@ -85,7 +86,7 @@ export async function bench({ rounds = 12 }: { rounds?: number }): Promise<void>
   }
 }
 
-/** Wraps the host to count the bytes that its scripts output. */
+/** Wraps `host`, so that the output size of every script that runs on it is added to `traffic.bytes`. */
 const withTrafficCounter = (host: Host, traffic: { bytes: number }): Host => ({
   address: host.address,
   engine: (signal) => host.engine(signal),
@@ -130,7 +131,10 @@ const parseCpuTimes = (output: string): Map<string, number> =>
     }),
   )
 
-/** Sums the CPU time of the threads that exist in both samples. This excludes the `docker` command itself. */
+/**
+ * Returns the CPU time that was used between two samples. Only threads that exist in both samples count, so
+ * the short-lived `docker` CLI process is left out.
+ */
 const cpuMsBetween = (before: ReadonlyMap<string, number>, after: ReadonlyMap<string, number>): number =>
   [...after].reduce((sum, [thread, nanos]) => sum + (nanos - (before.get(thread) ?? nanos)), 0) / 1e6
 

@@ -1,6 +1,6 @@
 // Compares the downtime of `service.move` with a manual move, which stops the service, copies its data with
 // `tar | ssh tar` and starts it again. The volume holds 1 GB, and 1% of the data changes.
-// BENCH_MOVE_MB sets another size for a trial run, which does not replace the recorded results.
+// Set BENCH_MOVE_MB to try another volume size. Such a run does not overwrite results/move.md.
 import '../src/main/core/platform/v8MemoryFlags.ts'
 import { execFile } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -16,7 +16,7 @@ import { computeStats, formatTable } from './helpers/stats.ts'
 const NAME = 'bench-move'
 const DATA = `/var/lib/docker/volumes/${NAME}/_data`
 const IMAGE = 'registry.lab:5000/web:1.0'
-/** A copy of the lab's key on node3, so that tar goes directly from node to node. */
+/** The path of the private SSH key on node3. With this key, node3 can send the data directly to node2. */
 const KEY = `/root/${NAME}.key`
 const TIMEOUT_MS = 300_000
 const RECORDED_MEGABYTES = 1000
@@ -45,9 +45,10 @@ const layouts = [
 type Layout = (typeof layouts)[number]
 
 /**
- * The service changes its data during shutdown, so a copy made while it was running misses those changes.
- * It also records the host's uptime when it exits and starts. Uptimes are comparable between the lab's
- * hosts, because they share a kernel.
+ * Builds the shell script that the service runs. The script changes its data during shutdown, so a copy that
+ * was made while the service was running is out of date.
+ * To measure the downtime, the script records the system uptime when it stops and when it starts. All test
+ * nodes share one kernel, so their uptimes can be compared.
  */
 const serviceScript = ({ block }: Layout): string => `cd /data
   stop() {
@@ -60,7 +61,7 @@ const WAIT_FOR_START = `until [ -s ${DATA}/started ]; do sleep 0.1; done`
 const REMOVE_VOLUME = `docker ps -aq --filter volume=${NAME} | xargs -r docker rm -f || true
   until docker volume rm -f ${NAME}; do sleep 0.5; done`
 
-/** @param rounds moves per method, layout and link (default 1) */
+/** @param rounds how many times each method moves the service, for each file layout and bandwidth limit */
 export async function bench({ rounds = 1 }: { rounds?: number }): Promise<void> {
   if (!Number.isInteger(megabytes / 10) || megabytes <= 0)
     throw new Error('BENCH_MOVE_MB must be a positive multiple of 10.')

@@ -1,6 +1,7 @@
 // Measures page response times in Chromium with 1,000 and 10,000 services. The demo engine and Swarmdeck run
-// in separate processes. PAGES_SERVICES=N measures one size and does not save the results.
-// PAGES_PROFILES=FOLDER saves a CPU profile of each step.
+// in separate processes.
+// Set PAGES_SERVICES=N to measure only with N services, without saving the results.
+// Set PAGES_PROFILES=FOLDER to save a CPU profile of each interaction.
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { chromium } from '@playwright/test'
@@ -16,7 +17,7 @@ import { timePages, type StepTimes } from './helpers/pageTimes.ts'
 
 const viewport = { width: 1440, height: 900 } as const
 
-/** @param rounds repetitions of each step (default 7) */
+/** @param rounds how many times each interaction is timed */
 export async function bench({ rounds = 7 }: { rounds?: number }): Promise<void> {
   const executablePath = findChromium()
   if (executablePath === null) throw new Error('Chromium was not found. Set CHROMIUM_PATH to its executable.')

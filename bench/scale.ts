@@ -1,5 +1,5 @@
-// Measures Swarmdeck with 1,000 and 10,000 services, against `docker service ls` on the same socket. The demo
-// engine runs in a separate process, so that its work is not counted.
+// Measures Swarmdeck with 1,000 and 10,000 services, and compares it with `docker service ls`. Both use the
+// same demo engine, which runs in a separate process so that its work is not counted.
 import { execFile, execFileSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -16,26 +16,26 @@ import { simulateViewer } from './helpers/simulateViewer.ts'
 import { getResourceUsage } from './helpers/appProcess.ts'
 
 /**
- * The measurement starts SETTLE_MS after the first sync. MEASURE_MS is long enough to cover two metrics polls
- * of the largest swarm.
+ * Idle CPU usage is measured for MEASURE_MS, starting SETTLE_MS after the cluster state has loaded. That is
+ * long enough for Swarmdeck to poll the metrics twice, even in the largest swarm.
  */
 const SETTLE_MS = 30_000
 const MEASURE_MS = 125_000
 const run = promisify(execFile)
 
 interface Measurement {
-  /** Milliseconds from the connect request to the first sync. */
+  /** Milliseconds from the request to connect until the whole cluster state has loaded. */
   readonly firstSync: number
   readonly firstList: number
   readonly repeatedList: number
-  /** Null if the Docker CLI is not installed. */
+  /** The duration of `docker service ls` in milliseconds. Null if the command is not installed or fails. */
   readonly dockerList: number | null
   /** Percent of one core. */
   readonly idleCpu: number
   readonly memoryBytes: number
 }
 
-/** @param rounds repeated list requests (default 5) */
+/** @param rounds how many times the request for the service list is repeated */
 export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> {
   const requestedSize = process.env['SCALE_SERVICES']
   const results = new Map<number, Measurement>()

@@ -19,7 +19,7 @@ const MANAGER_COUNT = 3
 const names = ['node1', 'node2', 'node3', 'node4', 'node5']
 const image = 'registry.lab:5000/web:1.0'
 
-/** @param rounds setups per method (default 5) */
+/** @param rounds how many times each method sets up the swarm */
 export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> {
   const installError = await installMissing()
   const reason = await whyNoLab()
@@ -62,7 +62,10 @@ export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> 
   }
 }
 
-/** Returns the setup time in milliseconds. Server checks are excluded, because the baseline script skips them. */
+/**
+ * Returns how long Swarmdeck takes to set up the swarm, in milliseconds. Swarmdeck checks the servers first,
+ * but that time is not counted, because the baseline script has no such checks.
+ */
 async function timeSwarmdeck(lab: FreshLab): Promise<number> {
   const app = await testApp({ env: {} })
   try {
@@ -132,7 +135,7 @@ async function timeScript(lab: FreshLab, ssh: string): Promise<number> {
   return performance.now() - start
 }
 
-/** Every method must produce five ready nodes, three of them managers. */
+/** Throws unless the swarm has five ready nodes, including three managers. */
 async function checkSwarm(lab: FreshLab): Promise<void> {
   const nodes = await lab.exec('node1', 'docker', 'node', 'ls', '--format', '{{.Status}} {{.ManagerStatus}}')
   const lines = nodes.trim().split('\n')

@@ -1,4 +1,4 @@
-// Times planning and deploying a stack over SSH, against `docker -H ssh:// stack deploy` with the same file.
+// Compares how long Swarmdeck and `docker -H ssh:// stack deploy` take to deploy the same stack file over SSH.
 // Both are timed until Docker has accepted every service, which is when the CLI returns.
 import { execFile } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'

@@ -30,7 +30,7 @@ interface Program {
   readonly later: Sample[]
 }
 
-/** @param rounds how many fresh profiles each program gets (default 5) */
+/** @param rounds how many times the measurement is repeated, each time with a new data folder */
 export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> {
   await ensureBuilt()
   const session = await startDesktopSession()
@@ -49,7 +49,8 @@ export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> 
       for (const each of [empty, swarmdeck]) {
         await withProfile(session, async (folders) => {
           each.first.push(await measureStart(session, each, folders))
-          // Chromium caches a page's compiled code when it loads the page for the second time.
+          // The second start is not counted. Chromium caches a page's compiled code during the second load, so
+          // only the third start benefits from the cache.
           await measureStart(session, each, folders)
           each.later.push(await measureStart(session, each, folders))
         })
@@ -127,7 +128,7 @@ function processTree(root: string): string[] {
   return withDescendants(root)
 }
 
-/** User and system time, including that of children that have exited. */
+/** Returns the user and system CPU time of a process, including the time of its exited child processes. */
 const cpuMsOf = (pid: string): number =>
   statOf(pid)
     .slice(11, 15)

@@ -21,11 +21,11 @@ interface TypingResult {
   /** Milliseconds from a key press to the next frame. */
   readonly keys: Stats
   readonly longestTask: number
-  /** The slowest response to a small request during typing, in milliseconds. */
+  /** The longest time that the main process took to respond to a small request during typing, in milliseconds. */
   readonly slowestResponse: number
 }
 
-/** @param rounds key presses per file, in multiples of 20 (default 3) */
+/** @param rounds the number of typing bursts per file, each with 20 key presses */
 export async function bench({ rounds = 3 }: { rounds?: number }): Promise<void> {
   await ensureBuilt()
   const folders = createTempFolders()
@@ -95,7 +95,7 @@ async function typeInto(
   }
 }
 
-/** Runs in the page. */
+/** Runs in the browser. Records the time from each key press to the next paint in `window.keyTimes`. */
 function watchKeys(): void {
   const times: number[] = []
   Reflect.set(window, 'keyTimes', times)

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 
 const candidatePaths = [
-  // The headless shell uses a third less CPU, which matters on two cores.
+  // Prefer the headless shell. It uses a third less CPU, which matters on a machine with two cores.
   '/usr/bin/chromium-headless-shell',
   '/usr/bin/chromium',
   '/usr/bin/google-chrome',
@@ -18,7 +18,7 @@ export function findChromium(env: NodeJS.ProcessEnv = process.env): string | nul
   return candidatePaths.find((each) => existsSync(each)) ?? null
 }
 
-/** Turns off background network traffic. The sandbox is disabled only for root, which cannot use it. */
+/** Turns off background network traffic. Chromium's sandbox does not work for root, so root runs without it. */
 export const chromiumFlags = [
   ...(process.getuid?.() === 0 ? ['--no-sandbox'] : []),
   '--disable-gpu',

@@ -15,7 +15,7 @@ const searchResult = z.object({ result: z.object({ pkgs: z.array(z.object({ url:
 export interface CondaPackage {
   readonly name: string
   readonly version: string
-  /** The folder to keep, relative to the package's root. */
+  /** The folder within the package that is cached. The rest of the package is discarded. */
   readonly folder: string
   /** Modifies `folder` before it is cached. */
   readonly prepare?: (folder: string) => void

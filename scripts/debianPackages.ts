@@ -22,7 +22,7 @@ export const labPackages: RequiredPackages = {
   'chromium-headless-shell': ['chromium-headless-shell', 'chromium', 'google-chrome', 'google-chrome-stable'],
 }
 
-/** For labs with hosts of other Debian releases. */
+/** Adds debootstrap, which is needed to build test hosts that run other Debian releases. */
 export const labBasePackages: RequiredPackages = { ...labPackages, debootstrap: ['debootstrap'] }
 
 export const vmPackages: RequiredPackages = {
@@ -56,7 +56,7 @@ export function missingPackages(
     .map(([name]) => name)
 }
 
-// --no-remove keeps apt from removing a Docker installation from another source.
+// If Docker was installed from another repository, --no-remove stops apt from replacing it with docker.io.
 const install = (names: readonly string[]): Promise<ProcessResult> =>
   apt('install', '-q', '-y', '--no-install-recommends', '--no-remove', ...names)
 
@@ -85,7 +85,10 @@ export function isOnPath(program: string): boolean {
   return folders.some((folder) => existsSync(join(folder, program)))
 }
 
-/** Uses policy-rc.d to keep newly installed daemons from starting, because the lab runs its own. */
+/**
+ * Runs `work` with a policy-rc.d script that stops apt from starting newly installed daemons. The tests start
+ * their own instances of these daemons.
+ */
 async function withServicesStopped<T>(work: () => Promise<T>): Promise<T> {
   const policy = '/usr/sbin/policy-rc.d'
   const mark = '# Swarmdeck’s tests, while they install packages'

@@ -1,5 +1,5 @@
-// `npm run dev [-- --port 7781 --data DIR]`: runs the browser host from source, with the demo swarm. Renderer changes
-// are hot-reloaded. A change to the main process restarts the host, and the page reconnects.
+// `npm run dev [-- --port 7781 --data DIR]`: runs Swarmdeck from source as a web server, with the demo swarm.
+// Renderer changes are hot-reloaded. A change to the main process restarts the server, and the page reconnects.
 import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { createServer as createSocketServer } from 'node:net'
@@ -14,7 +14,7 @@ import { root } from './nodeVersion.mjs'
 const { values } = parseArgs({
   options: {
     port: { type: 'string', default: '7781' },
-    // A separate folder keeps unfinished code away from the developer's real database.
+    // Use a separate data folder, so that code under development cannot damage the developer's real database.
     data: { type: 'string', default: join(root, '.swarmdeck', 'dev') },
   },
 })
@@ -71,7 +71,7 @@ createInterface({ input: hostProcess.stdout }).on('line', (line) => {
   else void printUrl()
 })
 
-/** Prints the URL of the start page, which is read from the host's redirect. */
+/** Prints the URL to open in a browser. Its path comes from the redirect that the server returns for `/`. */
 async function printUrl(): Promise<void> {
   const { headers } = await fetch(host, { redirect: 'manual' })
   const route = headers.get('location') ?? '/'

@@ -1,4 +1,5 @@
-// Builds the three bundles if they are missing or out of date. Writes nothing to stdout, which may be piped.
+// Builds the main, preload and renderer bundles if they are missing or out of date. Progress goes to stderr,
+// because the caller's stdout may be piped to another program.
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
@@ -71,13 +72,13 @@ export async function buildOrExit(): Promise<void> {
   }
 }
 
-/** Whether the bundles in `folder` were made from exactly these sources. */
+/** Returns whether the build in `folder` is complete and up to date. `sources` is the result of `fingerprint`. */
 export function isFresh(folder: string, sources: string): boolean {
   if (![...outputFiles, stamp].every((each) => existsSync(join(folder, each)))) return false
   return readFileSync(join(folder, stamp), 'utf8') === sources
 }
 
-/** Hashes all build inputs by content, because a Git checkout changes modification times. */
+/** Hashes the contents of all build inputs. Modification times are not used, because a Git checkout changes them. */
 export function fingerprint(folder: string): string {
   const hash = createHash('sha256')
   for (const file of [

@@ -1,12 +1,12 @@
-// Starts and stops a test lab with e2e/lab/lab.sh. The lab gets unused names and addresses, and belongs to
-// this process.
+// Starts and stops a lab (a local test swarm) with e2e/lab/lab.sh. Each lab gets its own name prefix and IP
+// range, so that several labs can run at the same time.
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { root } from './nodeVersion.mjs'
 import { type ProcessResult, run } from './processes.ts'
 
 const script = join(root, 'e2e', 'lab', 'lab.sh')
-/** lab.sh exits with this code if the folder, names or addresses are already in use. */
+/** lab.sh exits with this code if the lab's folder, name prefix or IP addresses are already in use. */
 const IN_USE_EXIT_CODE = 3
 
 export interface RunningLab {
@@ -15,13 +15,13 @@ export interface RunningLab {
   readonly net: string
   /** The environment variables that tests need to find the lab. */
   readonly env: Readonly<Record<string, string>>
-  /** Synchronous, so that it works in an exit handler. */
+  /** Stops and removes the lab. This is synchronous, so that it works in an exit handler. */
   down(): void
 }
 
 export interface LabOptions {
   readonly hosts?: number
-  /** A base system with another Docker version (`trixie`, `sid`). Defaults to this computer's system. */
+  /** The Debian release of the hosts (`trixie` or `sid`), which sets their Docker version. Defaults to the local system. */
   readonly suite?: string
   /** The prefix for network names, up to five letters. */
   readonly name: string
@@ -74,8 +74,8 @@ export async function startLab({ hosts = 3, suite = '', name, range }: LabOption
 }
 
 /**
- * Builds the base system if it is missing, which takes under a minute. On failure, rejects with the output
- * of lab.sh.
+ * Builds the operating system image `suite` for the test hosts, unless it already exists. A build takes under
+ * a minute. On failure, rejects with the output of lab.sh.
  */
 export async function makeBase(suite: string): Promise<void> {
   const { code, output } = await run(script, ['base', suite], { timeout: 30 * 60_000 })

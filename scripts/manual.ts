@@ -14,7 +14,7 @@ interface Page {
   readonly html: string
 }
 
-/** Vite generates these files. Both exist when the manual is rendered, because the renderer is built last. */
+/** The license lists that Vite generates. Both exist in time, because the manual is rendered after the last bundle. */
 const BUNDLE_LICENSES = ['out/main/licenses.md', 'out/renderer/licenses.md']
 const CONTENT_TYPES: Readonly<Record<string, string>> = {
   '.html': 'text/html; charset=utf-8',
@@ -117,7 +117,7 @@ function renderLicenses(root: string): Page {
     `<h2>${escapeHtml(name)}</h2>${text.trim() === '' ? '' : `<pre class="license">${escapeHtml(text.trim())}</pre>`}`
   const html = [
     '<h1>Licenses</h1>',
-    '<p>The license of Swarmdeck, followed by those of the packages that it bundles.</p>',
+    '<p>This page shows the Swarmdeck license, followed by the licenses of the bundled packages.</p>',
     section('Swarmdeck', readFileSync(join(root, 'LICENSE'), 'utf8')),
     ...[...texts.keys()].sort().map((name) => section(name, texts.get(name))),
   ]

@@ -1,5 +1,6 @@
-// Makes sure that scripts run on a recent enough Node.js. npm puts the locked version first in PATH, but a script can
-// also be started directly with the system's version. Import only modules that an old Node.js can parse.
+// Makes sure that scripts run on a recent enough Node.js. `npm run` uses the Node.js in node_modules, but a
+// script can also be started directly with an older Node.js. This file must therefore import only modules that
+// an old Node.js can parse.
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
@@ -11,8 +12,8 @@ const needed = [22, 18]
 export const root = fileURLToPath(new URL('..', import.meta.url))
 
 /**
- * If this Node.js is too old, reruns the script with the project's version. If the project has none for this
- * platform, prints an error and exits with code 1.
+ * If the running Node.js is too old, reruns the script with the Node.js in node_modules. If node_modules has no
+ * suitable version, prints an error and exits with code 1.
  */
 export async function requireNode() {
   if (isEnough(process.versions.node)) return

@@ -2,7 +2,8 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { root } from './nodeVersion.mjs'
 
-// npm sets npm_package_resolved only when packing. A package needs the bundles; a clone builds them on first start.
+// npm sets npm_package_resolved only when it makes a package. A package must contain the built app. In a
+// clone, the app is built on first start instead.
 if (process.env.npm_package_resolved === undefined) dropNeedlessWarnings(`${root}package-lock.json`)
 else {
   const { setUp } = await import('./setUp.mjs')
@@ -12,8 +13,9 @@ else {
 }
 
 /**
- * On an old Node.js, `npm ci` warns about every tool that needs a newer version. The tools actually run on the
- * Node.js in scripts/node, so this removes each `engines` requirement that it meets from the lock file.
+ * On an old Node.js, `npm ci` warns about every tool that needs a newer version. These warnings are misleading,
+ * because the tools run on the Node.js that the project installs (see scripts/node). This function removes
+ * an `engines` requirement from the lock file if the project's Node.js satisfies it.
  */
 function dropNeedlessWarnings(file) {
   const before = readFileSync(file, 'utf8')

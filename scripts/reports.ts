@@ -163,7 +163,7 @@ export function readReport(path: string, code: number): Report {
   try {
     if (existsSync(path)) report = parseReport(JSON.parse(readFileSync(path, 'utf8')))
   } catch {
-    // The report is truncated, so only the exit code counts.
+    // The report cannot be parsed, so the exit code alone decides the result.
   }
   return { ...report, counts: applyExitCode(code, report.counts) }
 }
@@ -184,7 +184,7 @@ export const addCounts = (a: Counts, b: Counts): Counts => ({
 export const formatSummary = ({ passed, failed, skipped }: Counts): string =>
   `${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`
 
-/** Output that does not end with a summary line counts as one failure. */
+/** Parses the line that `formatSummary` writes. Returns one failure if the output does not end with that line. */
 export function parseSummary(output: string): Counts {
   const [, passed = 0, failed = 1, skipped = 0] =
     /(\d+) passed, (\d+) failed(?:, (\d+) skipped)?\s*$/.exec(output) ?? []

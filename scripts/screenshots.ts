@@ -2,7 +2,8 @@
 // With FOLDER, it takes every screenshot in the light and dark themes. Some are also taken in a narrow
 // window.
 // Without FOLDER, it updates the manual's screenshots in docs/screenshots.
-// The setup and failure screenshots need a lab. They are skipped if no lab can start.
+// The screenshots of the setup wizard and of failures need a local test swarm. They are skipped if that swarm
+// cannot start.
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
@@ -36,7 +37,7 @@ try {
   if (takeAll || values.only === 'demo' || values.demo !== undefined)
     failed.push(...(await captureDemo(session, camera, values.demo)))
   if (takeAll || values.only === 'machines') await captureLab(session, camera)
-  // `--only trouble` takes just the failure screenshots, which is faster than `--only machines`.
+  // `--only trouble` is a faster subset of `--only machines`. It captures the failures but not the setup wizard.
   if (values.only === 'trouble') await captureFailuresOnly(session, camera)
   if (values.only === 'sizes') await captureSizes(session, camera)
 } finally {

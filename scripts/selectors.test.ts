@@ -1,5 +1,5 @@
-// Some selectors slow down every long list, no matter which stylesheet contains them. Chromium decides which
-// elements to restyle by the end of a selector, not by the class at its start.
+// Rejects CSS selectors that slow down long lists anywhere in the app. Chromium uses the last part of a selector
+// to decide which elements to restyle, so starting the selector with a class does not limit the cost.
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'

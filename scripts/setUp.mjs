@@ -1,5 +1,5 @@
-// Provides what the TypeScript scripts need: the locked packages and a recent enough Node.js. Import only modules
-// that exist in a fresh clone and that an old Node.js can parse.
+// Makes sure that the dependencies are installed and that Node.js is recent enough to run TypeScript. This file
+// must import only modules that exist in a fresh clone and that an old Node.js can parse.
 import { spawn } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -14,7 +14,10 @@ export async function setUp() {
   await requireNode()
 }
 
-/** Returns why an install is needed, or null. Compares versions, because a Git checkout changes modification times. */
+/**
+ * Returns the reason why `npm ci` must run, or null if the packages are up to date. It compares package
+ * versions instead of modification times, because a Git checkout changes those times.
+ */
 export function whyInstall(folder) {
   const present = packagesOf(join(folder, 'node_modules', '.package-lock.json'))
   if (present === null) return 'The packages are not installed yet'

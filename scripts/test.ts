@@ -1,9 +1,9 @@
-// `npm test`: the checks that every change must pass. It checks types, lint and formatting, and runs the
-// unit and shell tests. It also runs an Electron spec for each page on the demo engine, and the core tests
-// on a real swarm. A failure does not stop the run. `npm run test:all` runs the remaining tests.
+// `npm test`: the checks that every change must pass. It checks types, lint and formatting, and runs the unit
+// tests and the tests in e2e/shell. It also tests each page in Electron against a simulated swarm, and runs the
+// tests tagged `core` on a real swarm. A failure does not stop the run. `npm run test:all` runs the other tests.
 //   npm test -- --only unit,shell       only these parts: types lint format unit shell lab e2e
 //   npm test -- --grep "drain"          only tests whose name contains this (in unit, shell, lab and e2e)
-//   npm test -- --no-lab                skips the tests on a real swarm (otherwise a missing lab fails CI)
+//   npm test -- --no-lab                skips the tests on a real swarm (by default, CI fails if none can start)
 import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
 import { needsVirtualDisplay } from '../e2e/electron/display.ts'
@@ -24,7 +24,7 @@ const prepared = only.has('lab') || only.has('e2e') ? run.installPackages() : Pr
 const onLab = (work: (env: LabEnvironment) => Promise<Outcome>): Promise<Outcome> =>
   run.withLab(async (env) => ('SWARMDECK_NO_LAB' in env ? skipped : await work(env)))
 
-// Lab tests mostly wait for the swarm, so they run alongside everything else.
+// Tests on a real swarm spend most of their time waiting, so they run in parallel with the other checks.
 const files = filesTagged('core').filter((file) => !isSpec(file))
 const core = useLab
   ? part('lab', () => onLab((env) => vitest('lab', ['lab'], { env, files, tag: 'core', grep })))
@@ -33,7 +33,7 @@ const core = useLab
 // checks can run in the meantime.
 const unit = prepared.then(() => part('unit', () => vitest('unit', ['node', 'renderer'], { grep })))
 await Promise.all([
-  // Use one type checker. Parallel checkers duplicate work, so the default of four takes twice the CPU time.
+  // Use one type checker thread. The default of four threads duplicates work and takes twice the CPU time.
   part('types', () => check('typescript/bin/tsc', '--noEmit', '--checkers', '1')),
   part('lint', () => check('oxlint/bin/oxlint', '--type-aware', '--deny-warnings')),
   part('format', () => check('prettier/bin/prettier.cjs', '--check', '--log-level', 'warn', '.')),
@@ -41,7 +41,7 @@ await Promise.all([
 await Promise.all([testBuild(), unit, core])
 run.end()
 
-/** Runs the parts that need a build. */
+/** Builds the app, then runs the tests that need the build. */
 async function testBuild(): Promise<void> {
   if (!only.has('shell') && !only.has('e2e')) return
   try {
@@ -54,8 +54,8 @@ async function testBuild(): Promise<void> {
 }
 
 /**
- * Specs that use the demo engine start immediately. Specs that use the lab wait for the other lab tests to
- * finish. Both groups can run in parallel.
+ * Runs the Playwright tests in two groups, which may overlap. Tests on the simulated swarm start immediately.
+ * Tests on a real swarm start after the Vitest tests on a real swarm have finished.
  */
 async function runSpecs(hosts: SpecHosts): Promise<void> {
   // Without virtual displays, run one spec at a time, because parallel windows would share focus and the clipboard.
@@ -85,7 +85,7 @@ function parseOptions(): { only: ReadonlySet<PartName>; grep: string | undefined
   const unknown = requested.filter((each) => !partNames.some((name) => name === each))
   if (unknown.length > 0) {
     process.stderr.write(
-      `--only takes ${partNames.join(', ')}; not ${unknown.join(', ')}. Other tests: npm run test:all -- --list\n`,
+      `Unknown value for --only: ${unknown.join(', ')}. Valid values: ${partNames.join(', ')}. To list other tests: npm run test:all -- --list\n`,
     )
     process.exit(2)
   }

@@ -1,7 +1,7 @@
 // `npm run test:all`: runs all lab tests, slow tests and specs. It also tests the newer Docker Engines and
 // the packaged app, and runs the tests that need a virtual machine.
 //   npm run test:all -- storage nodes          only these parts; --list prints their names
-//   npm run test:all -- backups/restore.lab.ts only files whose path contains this (it needs a dot or a slash)
+//   npm run test:all -- backups/restore.lab.ts only files whose path contains this text (must include a dot or slash)
 //   npm run test:all -- nodes --grep "drain"   only tests whose name matches
 //   npm run test:all -- --labs 2               how many files run at a time
 import { parseArgs } from 'node:util'

@@ -1,4 +1,5 @@
-// `npm run test:chaos`: random actions and failures on a dedicated lab, checking after each step that no data is lost.
+// `npm run test:chaos`: runs random actions on a test swarm while injecting failures. After each step, it checks
+// that no data was lost.
 //   npm run test:chaos -- --seed 7 --minutes 10     stops starting new steps after 10 minutes
 //   npm run test:chaos -- --seed 7 --steps 12       replays the first 12 steps; with --list, only prints them
 //   --only restore,rule    skips steps of other kinds        --keep-going    continues after a violation
@@ -22,7 +23,7 @@ import { root } from './nodeVersion.mjs'
 import { stopAll } from './processes.ts'
 import { formatSummary } from './reports.ts'
 
-/** A fallback timeout for the setup and for each step, in case their own shorter timeouts do not fire. */
+/** Aborts the run if the setup or a step hangs. Normally, a shorter timeout inside the step fires first. */
 const HANG_TIMEOUT_MS = 20 * 60_000
 
 const options = readOptions()

@@ -1,4 +1,5 @@
-// `npm run test:engines`: the tests tagged `core` and the REST workflows on each supported Docker Engine.
+// `npm run test:engines`: runs the tests tagged `core` and the REST API workflow tests on each supported Docker
+// version.
 //   npm run test:engines -- 28.5        only these engines
 //   npm run test:engines -- --labs 1    how many files run at a time
 import { parseArgs } from 'node:util'

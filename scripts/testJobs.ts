@@ -1,5 +1,5 @@
-// The jobs of the test queue. Each test file gets a new lab, so that it cannot break later files. Starting a lab
-// takes only seconds.
+// Defines the jobs of the test queue. Each test file that needs a swarm gets a new swarm, so that a file cannot
+// affect later files. Starting a swarm takes only seconds.
 import { needsVirtualDisplay } from '../e2e/electron/display.ts'
 import { root } from './nodeVersion.mjs'
 import { run as runProgram } from './processes.ts'
@@ -9,7 +9,7 @@ import type { TestJob } from './testQueue.ts'
 import type { LabEnvironment, TestRun } from './testRun.ts'
 import { type Outcome, playwright, vitest } from './testRunners.ts'
 
-/** The supported Docker Engines and the Debian releases that ship them. The first is installed on this computer. */
+/** The supported Docker versions and the Debian releases that ship them. An empty `suite` means the local system. */
 export const engines = [
   { version: '20.10', suite: '' },
   { version: '26.1', suite: 'trixie' },
@@ -50,8 +50,8 @@ export function fileJob(run: TestRun, file: string, { engine, ...filter }: FileO
 }
 
 /**
- * The tests tagged `core`, and the REST workflows. Files that start their own labs are left out, because they would not
- * use this engine.
+ * Returns the jobs that test one Docker version: the tests tagged `core` and the REST API workflow tests. Test
+ * files that start their own swarm are left out, because that swarm would not use the requested version.
  */
 export const engineJobs = (run: TestRun, engine: Engine): TestJob[] => [
   ...filesTagged('core')

@@ -59,7 +59,7 @@ async function testPackage(): Promise<void> {
     const path = resolve(options.executable ?? (await buildPackage(session.runtime)))
     const executable = join(session.makeReadable(dirname(path)), basename(path))
     for (const [name, check] of Object.entries(fileChecks)) await test(name, () => check(executable))
-    // Windows resolves these folders against USERPROFILE, and Electron does not start without them.
+    // Windows looks for these folders in USERPROFILE, which is a temporary folder here. Electron needs them to start.
     for (const name of ['Roaming', 'Local'])
       mkdirSync(join(folders.home, 'AppData', name), { recursive: true })
     session.giveToUser(dirname(folders.home))
@@ -71,8 +71,8 @@ async function testPackage(): Promise<void> {
 }
 
 /**
- * Returns the path of the executable. Builds outside dist/, so that a package that contains the test-only
- * fallback Electron is never shipped.
+ * Packages the app and returns the path of the executable. The package may contain the test-only Electron from
+ * conda-forge. It is written to a temporary folder instead of dist/, so that it cannot be released by accident.
  */
 async function buildPackage(runtime: ElectronRuntime): Promise<string> {
   await ensureBuilt()
@@ -96,7 +96,7 @@ async function buildPackage(runtime: ElectronRuntime): Promise<string> {
     return join(outputDir, `mac${arch}`, 'Swarmdeck.app', 'Contents', 'MacOS', 'Swarmdeck')
   if (process.platform === 'win32') return join(outputDir, `win${arch}-unpacked`, 'Swarmdeck.exe')
   const appDir = join(outputDir, `linux${arch}-unpacked`)
-  // Chromium needs the setuid helper if the kernel denies user namespaces.
+  // If the kernel does not allow user namespaces, Chromium's sandbox needs this program to be setuid root.
   if (process.getuid?.() === 0) chmodSync(join(appDir, 'chrome-sandbox'), 0o4755)
   return join(appDir, 'swarmdeck-desktop')
 }
@@ -133,7 +133,8 @@ async function testRunningApp(session: DesktopSession, executable: string): Prom
 
 async function connectToApp(child: ChildProcessWithoutNullStreams): Promise<RunningApp> {
   const origin = `http://${await waitForDebugger(child)}`
-  // Playwright can hang if it attaches while the window is being created. The title shows that the page has loaded.
+  // Playwright can hang if it attaches while the window is being created. Wait for the page title first, which
+  // shows that the page has loaded.
   await expect
     .poll(async () => await (await fetch(`${origin}/json/list`)).text(), { timeout: WAIT_TIMEOUT_MS })
     .toMatch(/"title": ".*\(demo\)/)
@@ -147,7 +148,7 @@ async function connectToApp(child: ChildProcessWithoutNullStreams): Promise<Runn
   return { browser, client, connectionId, folders }
 }
 
-/** Resolves to the host and port. */
+/** Resolves to the `host:port` of the app's DevTools server. */
 function waitForDebugger(child: ChildProcessWithoutNullStreams): Promise<string> {
   return new Promise((onAddress, onFailure) => {
     let output = ''
@@ -161,7 +162,10 @@ function waitForDebugger(child: ChildProcessWithoutNullStreams): Promise<string>
   })
 }
 
-/** A window allows only one RPC session, so this first ends the app's session by navigating to a static image. */
+/**
+ * Connects an RPC client to the main process through the window. A window allows only one RPC session, so
+ * this function first unloads the app's page by navigating to a static image.
+ */
 async function connectClient(page: Page): Promise<Client> {
   await page.goto('app://swarmdeck/icon.png')
   const preload = await page.evaluateHandle(() => {
@@ -191,7 +195,7 @@ async function quitApp(child: ChildProcessWithoutNullStreams, browser: Browser):
   assert.equal(child.exitCode ?? child.signalCode, 0)
 }
 
-/** Reports the outcome. Resolves to undefined if the step failed. */
+/** Runs one check and prints whether it passed. Resolves to the result of `step`, or to undefined on failure. */
 async function test<T>(name: string, step: () => T | Promise<T>): Promise<T | undefined> {
   const timedOut = once(AbortSignal.timeout(STEP_TIMEOUT_MS), 'abort').then(() => {
     throw new Error(`Timed out after ${STEP_TIMEOUT_MS / 1000} s.`)

@@ -13,10 +13,10 @@ import type { Client } from '../src/shared/contract/index.ts'
 
 export interface RunningApp {
   readonly browser: Browser
-  /** Calls the main process through the window's preload, as the page does. */
+  /** Calls the main process through the window's preload script, in the same way as the app's page. */
   readonly client: Client
   readonly folders: Folders
-  /** The demo swarm. */
+  /** The ID of the connection to the demo swarm. */
   readonly connectionId: string
 }
 
@@ -45,7 +45,7 @@ async function checkFuses(executable: string): Promise<void> {
     ['GrantFileProtocolExtraPrivileges', false],
   ] as const
   const fuses = await getCurrentFuseWire(realpathSync(executable))
-  // A fuse is stored as the character code of 0 or 1.
+  // Electron stores each fuse (a build-time feature flag) as the character code of "0" or "1".
   const actual = expected.map(([name]) => [
     name,
     String.fromCharCode(fuses[FuseV1Options[name]] ?? 0) === '1',
@@ -72,8 +72,8 @@ function checkDocuments(executable: string): void {
 }
 
 /**
- * Checks both layers of the Linux sandbox: namespaces and seccomp filters. Inside a container every process has
- * both, so the renderer is compared with the main process.
+ * Checks that the renderer has its own PID namespace and seccomp filter. Inside a container, every process
+ * already has both. The check therefore requires the renderer to have more of each than the main process.
  */
 async function checkSandbox({ browser }: RunningApp): Promise<void> {
   const devTools = await browser.newBrowserCDPSession()
@@ -111,7 +111,7 @@ async function checkHistoryWorker({ client, connectionId, folders }: RunningApp)
 }
 
 async function checkStackWorker({ client }: RunningApp): Promise<void> {
-  // The file has about 70,000 characters, because only files over 20,000 characters are loaded in the worker.
+  // Only files over 20,000 characters are loaded in the worker, so generate a file with about 70,000.
   const names = Array.from({ length: 2000 }, (_, index) => `web${index}`)
   const text = `services:\n${names.map((name) => `  ${name}:\n    image: nginx:1.27\n`).join('')}`
   const { services } = await client.stacks.check({
@@ -121,8 +121,8 @@ async function checkStackWorker({ client }: RunningApp): Promise<void> {
 }
 
 /**
- * Connects to a second demo engine as an ordinary cluster, because the built-in demo cannot use saved backup
- * destinations.
+ * The built-in demo cluster cannot use saved backup destinations. This check therefore starts its own simulated
+ * Docker daemon, and adds it to the app like a real cluster.
  */
 async function checkEncryptionWorker(app: RunningApp): Promise<void> {
   const engine = await startDemoEngine({ nodes: 1, services: 12, life: false })

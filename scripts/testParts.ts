@@ -1,5 +1,5 @@
-// Finds the test files for `npm run test:all`. Determines the part of the suite and the requirements of each
-// file.
+// Finds the test files for `npm run test:all`, and determines what each file needs to run. The files are grouped
+// into named parts, such as `storage`, that can be run separately.
 import { readFileSync, readdirSync } from 'node:fs'
 import { join, relative, sep } from 'node:path'
 import { root } from './nodeVersion.mjs'
@@ -63,9 +63,9 @@ export const hasTag = (source: string, tag: string): boolean =>
   new RegExp(String.raw`\btags:\s*(\[[^\]]*)?['"]${tag}['"]|@${tag}['" ]`).test(source)
 
 export interface Requirements {
-  /** Whether the runner provides a three-node swarm, or the file starts its own labs. */
+  /** `provided`: the test runner starts a three-node swarm for the file. `own`: the file starts its own servers. */
   readonly lab: 'provided' | 'own' | 'none'
-  /** Base systems, as `lab.sh base` names them. */
+  /** The operating system images that `lab.sh base` must build before the file runs. */
   readonly bases: readonly string[]
 }
 

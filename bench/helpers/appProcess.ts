@@ -14,8 +14,8 @@ const bundleDir = join(import.meta.dirname, '..', '..', 'node_modules', '.cache'
 let building: Promise<unknown> | undefined
 
 /**
- * Starts a release-style bundle, because running the TypeScript sources would load a compiler in every thread
- * and skew the measurements.
+ * Bundles measuredApp.ts like a release build, and starts the bundle. Running the TypeScript sources directly
+ * would load a compiler in every thread and skew the measurements.
  */
 export async function startMeasuredApp(
   args: readonly string[],

@@ -1,11 +1,11 @@
-// Starts the whole application with an open connection to a lab, as during normal use.
+// Starts the whole application and connects it to a test swarm over SSH.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseHostKey } from '../../src/main/core/ssh/hostKeys.ts'
 import { connectTestApp, type LabApp } from '../../src/testing/lab/labApp.ts'
 import type { BenchLab } from './findLab.ts'
 
-/** @param hosts the number of lab hosts whose keys are trusted */
+/** @param hosts the number of nodes, starting at node1, whose SSH host keys the application trusts */
 export async function connectedApp({ folder, net }: BenchLab, hosts = 1): Promise<LabApp> {
   const keyOf = (node: number): string =>
     readFileSync(join(folder, `node${node}`, 'host_key.pub'), 'utf8').split(' ')[1] ?? ''

@@ -1,12 +1,13 @@
 // A standalone TCP proxy that delays all data in both directions.
-// Arguments: the one-way delay in milliseconds, then targets as host:port. The target `echo` is an echo server.
-// Prints one line of JSON: the local ports, in the order of the targets.
+// The first argument is the one-way delay in milliseconds. The other arguments are targets, as host:port.
+// The special target `echo` sends all data back to the client.
+// The proxy listens on one local port per target, and prints these ports in order as a JSON array.
 import net from 'node:net'
 
 const [delay = '0', ...targets] = process.argv.slice(2)
 const oneWayMs = Number(delay)
 
-/** Forwards data in order after `ms`, and propagates closes and errors. */
+/** Forwards data between two sockets with a delay of `ms`. If `from` closes or fails, `to` is closed too. */
 function forward(from: net.Socket, to: net.Socket, ms: number): void {
   const later = (callback: () => void): void => {
     if (ms === 0) callback()

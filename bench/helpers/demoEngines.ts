@@ -1,5 +1,6 @@
-// Runs demo engines in a separate process, so that their work is not measured. Fork it with the numbers of
-// engines, nodes and services. It sends the socket paths to its parent.
+// Runs demo engines (simulated Docker daemons) in a separate process, so that their work is not measured.
+// Start this file with `fork`. The arguments are the number of engines, nodes per engine and services per
+// engine. The process sends the socket paths of the engines to its parent.
 import { startDemoEngine } from '../../src/demo/engine.ts'
 
 const [count = 1, nodes = 5, services = 12] = process.argv.slice(2).map(Number)

@@ -1,4 +1,5 @@
-// Uses the lab in SWARMDECK_LAB if it is set, and otherwise starts one.
+// Provides a lab (a local test swarm) for a benchmark. Reuses a running lab if SWARMDECK_LAB and
+// SWARMDECK_LAB_NET are both set, and otherwise starts a new lab.
 import { installMissing } from '../../scripts/debianPackages.ts'
 import { startLab, whyNoLab } from '../../scripts/labControl.ts'
 

@@ -1,11 +1,11 @@
-// Sets up the environment for running `docker -H ssh://` against a lab. A wrapper script passes the lab's
-// private key to ssh.
+// Sets up the environment for running `docker -H ssh://` against a test swarm. Docker has no option for the
+// SSH key, so a wrapper script on the PATH passes the key to ssh.
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 
 export interface LabDocker {
-  /** A temporary folder. */
+  /** A temporary folder that holds the ssh wrapper and serves as DOCKER_CONFIG. */
   readonly home: string
   readonly env: NodeJS.ProcessEnv
   readonly close: () => void

@@ -16,14 +16,14 @@ export interface LargeSwarm {
   /** The demo engine's socket path. */
   readonly socket: string
   readonly app: ChildProcess
-  /** The browser host's URL. */
+  /** The URL of the application's web server. */
   readonly address: string
   readonly close: () => Promise<void>
 }
 
 export interface LargeSwarmOptions {
   readonly services: number
-  /** The folder of the built renderer. If omitted, the host runs without the interface. */
+  /** The folder that contains the built user interface. If omitted, the application serves only its API. */
   readonly pages?: string
   /** Node.js options for the application process. */
   readonly execArgv?: readonly string[]
@@ -47,7 +47,7 @@ export async function startLargeSwarm(options: LargeSwarmOptions): Promise<Large
   const engine = spawn(
     process.execPath,
     [
-      // Ctrl-C does not reach a detached process, so it has to exit with its parent.
+      // Ctrl-C does not reach a detached process, so this import makes the process exit when its parent does.
       '--import=data:text/javascript,process.once("disconnect", () => process.exit())',
       join(import.meta.dirname, '..', '..', 'src', 'demo', 'main.ts'),
       `--nodes=${services / SERVICES_PER_NODE}`,
@@ -72,7 +72,7 @@ export async function startLargeSwarm(options: LargeSwarmOptions): Promise<Large
     // Wait until the demo engine responds to a ping. It first has to simulate the time that passed while it was
     // starting.
     await once(get({ socketPath: socket, path: '/_ping' }), 'response')
-    // A real manager would not compete with the browser for CPU.
+    // A real manager runs on another machine, so the demo engine should not take CPU time from the browser.
     if (pages !== undefined && engine.pid !== undefined) lowerPriority(engine.pid)
     const args = pages === undefined ? [socket] : [socket, pages]
     const started = await startMeasuredApp(args, execArgv)

@@ -12,7 +12,7 @@ export interface PageTimesOptions {
   readonly profileDir: string | null
 }
 
-/** The page content to watch. This is an attribute of the matching elements, or their text by default. */
+/** Identifies content on the page: the given attribute of all matching elements, or by default their text. */
 interface WatchedContent {
   readonly selector: string
   readonly attribute?: string
@@ -116,7 +116,7 @@ export interface StepTimes extends Stats {
   readonly first?: number
 }
 
-/** The slow scroll speed is the limit at which a user can still read the rows. */
+// The slow speed is about the fastest at which a user can still read the rows.
 const FAST_SCROLL_PX_PER_SECOND = 4_000
 const SLOW_SCROLL_PX_PER_SECOND = 1_000
 
@@ -198,7 +198,7 @@ async function measureStep(page: Page, { act, watched }: Step): Promise<number> 
           requestAnimationFrame(check)
           return
         }
-        // The message arrives after this frame is painted.
+        // A message posted now is delivered after the current frame is painted, so the time includes painting.
         const { port1, port2 } = new MessageChannel()
         port1.addEventListener('message', () => resolve(performance.now() - startedAt!))
         port1.start()

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # The baseline for the setup benchmark: creates a swarm on fresh servers with the Docker CLI over SSH, then tests
 # the overlay network between all nodes. Managers join one at a time; workers and tests run in parallel.
-#   setupByHand.sh MANAGERS IMAGE HOST…      SSH_COMMAND holds the ssh command with its options
+# Usage: setupByHand.sh MANAGERS IMAGE HOST…
+# Set SSH_COMMAND to the ssh command, including its options.
 set -euo pipefail
 managers=$1 image=$2; shift 2
 hosts=("$@") first=$1

@@ -25,7 +25,7 @@ export interface Method {
   close(): Promise<void>
 }
 
-/** Swarmdeck reuses one ssh2 client per node. */
+/** Lists services through Swarmdeck's connection code, which keeps one SSH connection open per node. */
 export async function appMethod(targets: readonly Target[], key: string): Promise<Method> {
   const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-bench-'))
   const connections = targets.map(
@@ -80,7 +80,7 @@ export function dockerodeMethod(targets: readonly Target[], key: string): Method
   }
 }
 
-/** Runs `docker -H ssh://` with an ssh wrapper that supplies the lab's key. */
+/** Runs `docker -H ssh://`. A wrapper script passes the private key to ssh. */
 export function cliMethod(targets: readonly Target[], key: string): Method {
   const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-bench-'))
   const ssh = [

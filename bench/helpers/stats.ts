@@ -4,7 +4,7 @@ export interface Stats {
   readonly p95: number
 }
 
-/** Uses nearest-rank quantiles. Needs at least one sample. */
+/** Computes the median and the 95th percentile by the nearest-rank method. Both are NaN without samples. */
 export function computeStats(samples: readonly number[]): Stats {
   const sorted = [...samples].sort((a, b) => a - b)
   const quantile = (fraction: number): number =>

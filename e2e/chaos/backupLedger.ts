@@ -1,5 +1,5 @@
-// Tracks the backups that Swarmdeck reports as usable. Records who created each backup, whether its file is
-// intact, and which data it restores.
+// Tracks the backups that Swarmdeck reports as usable. For each backup, it records which rule created the
+// backup, whether the file is intact, and which data a restore produces.
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -18,11 +18,11 @@ export interface Backup {
   readonly node: string
   readonly createdAt: string
   /**
-   * The name of the rule that created the backup, or `manual`. Null if no backup was requested in the step in
-   * which it appeared.
+   * The name of the rule that created the backup, or `manual`. Null if the backup appeared during a test step
+   * that did not request any backup.
    */
   readonly owner: string | null
-  /** The writes found in a test restore of the backup. Null if the restore failed. */
+  /** The IDs of the writes that the backup contains. Null if the backup is damaged or could not be restored. */
   readonly writes: ReadonlySet<string> | null
 }
 
@@ -63,7 +63,7 @@ export class BackupLedger {
     this.#swarmdeck = swarmdeck
   }
 
-  /** Test-restores each new backup. Backups that were already tested are only verified by checksum. */
+  /** Reloads the backup list and verifies all checksums. New backups are also restored to a temporary volume. */
   async refresh(owner: string | null): Promise<Violation[]> {
     const copies = (await listBackups(this.#swarmdeck)).flatMap((row) =>
       row.copies.map((copy) => ({ ...copy, name: row.name })),
@@ -81,9 +81,10 @@ export class BackupLedger {
         try {
           const { createdAt } = this.#readIntact(path)
           const workload = workloadOf(name)
-          if (workload === undefined) throw new Error(`${name} is not data of a workload`)
+          if (workload === undefined) throw new Error(`${name} does not belong to any workload`)
           backup ??= { path, workload, name, node, createdAt, owner, writes: null }
-          // The history follows a move, so the name and node of a known backup can change.
+          // When data moves to another volume or node, Swarmdeck lists the old backups under the new location.
+          // The name and node must therefore be updated.
           return [{ ...backup, name, node, writes: known?.writes ?? (await this.#restoreAndRead(backup)) }]
         } catch (error) {
           violations.push({ invariant: 'backup-restores', detail: `${path}: ${String(error)}` })

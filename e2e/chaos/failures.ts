@@ -1,4 +1,4 @@
-// The failures that the test injects. They affect only the lab and the Swarmdeck process that this run started.
+// The failures that the chaos test injects. They affect only the test's own swarm and Swarmdeck process.
 import { execFileSync } from 'node:child_process'
 import { rmSync, statfsSync } from 'node:fs'
 import { join } from 'node:path'
@@ -12,7 +12,7 @@ export interface NodeTarget {
   readonly find: (context: Context) => string
 }
 
-/** Picks a node by what runs on it, because the failure of an idle node would test nothing. */
+/** Picks the manager or a node that runs a workload, because the failure of an idle node would test nothing. */
 function pickNode(random: Random): NodeTarget {
   const target = random.pick([...workloadNames, 'manager'] as const)
   return target === 'manager'

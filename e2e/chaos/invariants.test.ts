@@ -17,12 +17,12 @@ const oldTask: Task = { node: 'node2', volume: 'shop_floating-data', container: 
 const newTask: Task = { ...oldTask, container: 'new' }
 const movedTask: Task = { ...newTask, node: 'node3' }
 
-/** Each letter is a write. */
+/** Builds a set of write IDs, with one ID per letter. */
 const writes = (letters: string): Set<string> => new Set(letters)
 const outcome = (status: Outcome['status']): Outcome => ({ status, detail: '' })
 const violated = (violations: readonly Violation[]): string[] => violations.map(({ invariant }) => invariant)
 
-/** The service held a and b, acknowledged c, was restarted, and acknowledged d. */
+/** The service starts with the writes `a` and `b`. It then stores `c`, restarts, and stores `d`. */
 const history = (after: string, anywhere?: string): History => ({
   workload: 'floating',
   taskBefore: oldTask,
@@ -72,14 +72,14 @@ describe('acknowledged writes', () => {
     expect(violated(checkWrites(history(after), outcome(status), writes('a')))).toEqual(expected)
   })
 
-  test('after Swarm moved the service, they only have to be in one of its volumes', () => {
+  test('after Swarm reschedules the service, a write counts as preserved if any of its volumes contains it', () => {
     expect(checkWrites(history('d', 'abcd'), outcome('failed'), null)).toEqual([])
     expect(violated(checkWrites(history('d', 'd'), outcome('failed'), null))).toEqual(['writes-survive'])
   })
 
   const moved = { ...history('d'), taskAfter: movedTask }
 
-  test('an unpinned service may move only if its node was killed', () => {
+  test('a service without a placement constraint may move only if its node was killed', () => {
     expect(movedBySwarm(moved, 'node2')).toBe(true)
     expect(movedBySwarm(moved, 'node1')).toBe(false)
     expect(movedBySwarm(moved, undefined)).toBe(false)

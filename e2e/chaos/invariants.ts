@@ -18,7 +18,7 @@ export interface Violation {
   readonly detail: string
 }
 
-/** The observations of one workload during one step. */
+/** The data and location of one workload before, during and after a test step. */
 export interface History {
   readonly workload: WorkloadName
   readonly taskBefore: Task
@@ -27,7 +27,7 @@ export interface History {
   readonly before: ReadonlySet<string>
   /** The writes that the workload acknowledged during the step, in order. */
   readonly during: readonly Write[]
-  /** The writes that the running service sees now. */
+  /** The writes that the service has at the end of the step. */
   readonly after: ReadonlySet<string>
   /**
    * The writes found in any volume of the workload, on any node. They are collected only if Swarm moved the
@@ -45,8 +45,9 @@ const summarize = (ids: readonly string[]): string =>
 const locate = ({ node, volume }: Task): string => `${volume} on ${node}`
 
 /**
- * When a node dies, Swarm may restart an unpinned service on another node with an empty or stale volume.
- * That does not count as data loss, as long as each write still exists in the volume that received it.
+ * Returns whether Swarm restarted the `floating` workload on another node because its node was killed. The
+ * workload then sees an empty or outdated volume. That does not count as data loss, as long as each write
+ * still exists in one of the workload's volumes.
  */
 export function movedBySwarm(
   { workload, taskBefore, taskAfter, during }: Omit<History, 'anywhere'>,
@@ -58,8 +59,8 @@ export function movedBySwarm(
 }
 
 /**
- * Checks that no acknowledged write was lost, except by a requested restore. `restored` holds the writes in the
- * restored backup.
+ * Checks that no acknowledged write was lost. Restoring a backup is allowed to discard newer writes. If the
+ * step restored a backup, `restored` holds the writes in that backup.
  */
 export function checkWrites(
   history: History,
@@ -83,8 +84,8 @@ export function checkWrites(
 }
 
 /**
- * The service must have exactly the writes in the backup plus the writes acknowledged after the restore.
- * Returns null if it does.
+ * After a restore, the service must have exactly the writes in the backup plus the writes that it acknowledged
+ * since the restore. Returns a description of the difference, or null if there is none.
  */
 function compareWithBackup(
   { taskAfter, before, during, after }: History,
@@ -101,8 +102,8 @@ function compareWithBackup(
 }
 
 /**
- * Checks that each new backup contains all earlier writes. If the action succeeded, also checks that every
- * workload was backed up.
+ * Checks that each new backup contains all writes that were made before the action started. If a backup action
+ * succeeded, also checks that it created a backup of the workload.
  */
 export function checkNewBackups(
   { workload, taskBefore, before, anywhere }: History,
@@ -126,8 +127,8 @@ export function checkNewBackups(
 }
 
 /**
- * Checks that no backup was pruned too early. Enough newer backups must exist from the same owner, which is
- * either a rule or `manual`.
+ * Checks that no backup was deleted too early. A rule may delete only backups that it created, and only if
+ * enough newer backups remain. Manual backups are treated as if they belonged to one rule.
  */
 export function checkPruning(
   before: readonly Backup[],

@@ -1,5 +1,5 @@
-// The chaos test's dedicated lab. State is read directly from the nodes, so that it can be used to verify
-// Swarmdeck.
+// Controls the swarm that the chaos test runs on. State is read directly from the nodes, so that the test does
+// not rely on anything that Swarmdeck reports.
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -44,7 +44,7 @@ const lines = (text: string): string[] => text.split('\n').filter((line) => line
 
 export class Lab {
   readonly folder: string
-  /** A small file system for backups. */
+  /** The backup destination folder. It is on a small file system, so that the test can fill it up. */
   readonly destination: string
   readonly #net: string
   readonly #env: NodeJS.ProcessEnv
@@ -79,14 +79,14 @@ export class Lab {
     return this.docker(node, 'exec', container, 'sh', '-c', script)
   }
 
-  /** Like `inContainer`, for a script that keeps reading its stdin. */
+  /** Starts a script in the task's container and returns the process, so that the caller can write to its stdin. */
   attach({ node, container }: Task, script: string): ChildProcessWithoutNullStreams {
     const command = ['exec', node, 'docker', 'exec', '-i', container, 'sh', '-c', script]
     return spawn(SCRIPT, command, { env: this.#env, detached: true })
   }
 
   async powerOn(node: string): Promise<void> {
-    // On a busy machine, the engine can take longer to start than lab.sh waits.
+    // On a busy machine, lab.sh can time out before Docker has started. In that case, keep waiting for Docker.
     await this.control('start', node).catch(() => retry(() => this.docker(node, 'info')))
   }
 
@@ -114,12 +114,12 @@ export class Lab {
     return found.flat()
   }
 
-  /** The writes that the running service sees. */
+  /** Returns the IDs of the writes that are visible in the task's container. */
   async readTask(workload: WorkloadName, task: Pick<Task, 'node' | 'container'>): Promise<Set<string>> {
     return new Set(lines(await this.inContainer(task, workloads[workload].read)))
   }
 
-  /** The writes that the workload would see if it started on this volume. */
+  /** Returns the IDs of the writes in a volume. A temporary container reads them. */
   async readVolume(workload: WorkloadName, { node, volume }: Location): Promise<Set<string>> {
     const { image, folder, environment } = workloads[workload]
     const variables = Object.entries(environment).map(([name, value]) => `--env=${name}=${value}`)

@@ -17,7 +17,7 @@ test.each([1, 2, 3])('seed %i reaches every kind of action within 30 steps', (se
   expect(new Set(firstSteps(seed, 30).map(({ kind }) => kind))).toEqual(new Set(actionKindNames))
 })
 
-test('failures start before and during actions, but never with an action that rules them out', () => {
+test('failures are injected before or during actions, except for actions that opt out', () => {
   const failing = firstSteps(1, 200).filter(({ failure }) => failure !== null)
   expect(new Set(failing.map(({ failure }) => failure?.delayMs === null))).toEqual(new Set([true, false]))
   expect(failing.filter(({ action }) => action.withoutFailure)).toEqual([])

@@ -14,7 +14,10 @@ import { failureKinds } from './failures.ts'
 import { Random } from './random.ts'
 import type { Action, ScheduledFailure, Step } from './step.ts'
 
-/** To add a kind of action, write a file in actions/ and list it here. `weight` is its number of steps per round. */
+/**
+ * To add a kind of action, write a file in actions/ and list it here. `weight` sets how often the action
+ * occurs, relative to the other actions.
+ */
 const actionKinds: ReadonlyArray<{ kind: string; weight: number; create: (random: Random) => Action }> = [
   { kind: 'backup', weight: 3, create: backup },
   { kind: 'restore', weight: 3, create: restore },

@@ -28,7 +28,10 @@ export class StepRunner {
   readonly #lab: Lab
   readonly #swarmdeck: Swarmdeck
   readonly #ledger: BackupLedger
-  /** The state after the previous step. Each step is compared with this state, so data loss is reported only once. */
+  /**
+   * The state after the previous step. Each step is compared with this state instead of the initial state, so a
+   * lost write is not reported again in later steps.
+   */
   #snapshots: Readonly<Record<WorkloadName, Snapshot>>
 
   constructor(
@@ -48,7 +51,7 @@ export class StepRunner {
     return { lab: this.#lab, swarmdeck: this.#swarmdeck, tasks, backups: this.#ledger.backups, stepId }
   }
 
-  /** If this rejects, the writers are left running and the test must stop. */
+  /** If this method throws, the background writers keep running, so the caller must end the test. */
   async run(step: Step): Promise<StepReport> {
     const lab = this.#lab
     const start = await prepareWorkloads(lab, this.#snapshots)
@@ -127,7 +130,7 @@ export class StepRunner {
 const falseClaims = (claims: readonly string[] = []): Violation[] =>
   claims.map((detail) => ({ invariant: 'success-is-true', detail }))
 
-/** Resolves when both the action and the failure are over. */
+/** Runs the step's action and injects its failure, if any. Resolves when both have finished. */
 async function act(
   { action, failure }: Step,
   context: Context,

@@ -50,12 +50,12 @@ export function observe(lab: Lab, workload: WorkloadName): Promise<Snapshot> {
 }
 
 /**
- * Resets the workloads, so that every step starts from the same conditions. Each workload gets bulk data.
- * The `floating` workload runs on a crowded node and is not pinned to it.
+ * Resets the workloads, so that every step starts from the same conditions. Each workload has bulk data. The
+ * `floating` workload has no placement constraint, and shares its node with the filler service.
  */
 export async function prepareWorkloads(lab: Lab, snapshots: Snapshots): Promise<Snapshots> {
-  // Moving a service or restoring it to a new volume adds a node constraint. Removing the constraint does not
-  // restart the task.
+  // Swarmdeck adds a placement constraint when it moves a service or restores it to a new volume. Remove that
+  // constraint again. Swarm does not restart the task for this change.
   const floating = serviceName('floating')
   const removals = (await readConstraints(lab, floating)).map((each) => `--constraint-rm=${each}`)
   if (removals.length > 0) await updateService(lab, floating, ...removals)
@@ -72,7 +72,7 @@ export async function prepareWorkloads(lab: Lab, snapshots: Snapshots): Promise<
   })
 }
 
-/** Unpauses and scales up a workload. Returns the state in which it was found. */
+/** Unpauses a workload and scales it to one replica. Returns a description of its previous state. */
 export async function restartWorkload(lab: Lab, workload: WorkloadName): Promise<string> {
   const service = serviceName(workload)
   const replicas = await inspectService(lab, service, '{{.Spec.Mode.Replicated.Replicas}}')

@@ -1,4 +1,4 @@
-// The stack file of the workloads, as an administrator would keep it outside Swarmdeck.
+// Generates the Compose file for the workloads. It represents a file that is maintained outside Swarmdeck.
 import { stringify } from 'yaml'
 import type { Location } from './lab.ts'
 import { mapWorkloads, STACK, volumeName, type WorkloadName, workloadNames, workloads } from './workloads.ts'
@@ -8,7 +8,7 @@ export const initialLocations: Readonly<Record<WorkloadName, Location>> = mapWor
   volume: volumeName(workload, 'data'),
 }))
 
-/** A changed `revision` restarts the workload. */
+/** `revision` provides a container label for each workload. Deploying a new value restarts that workload. */
 export function stackFile(
   locations: Readonly<Record<WorkloadName, Location>>,
   revision: (workload: WorkloadName) => string,

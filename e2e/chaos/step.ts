@@ -1,4 +1,4 @@
-// A step of the chaos test consists of one action through Swarmdeck and, sometimes, one injected failure.
+// In each step, the chaos test makes Swarmdeck run one action. Some steps also inject a failure.
 import type { Backup } from './backupLedger.ts'
 import type { Lab, Task } from './lab.ts'
 import type { Outcome, Swarmdeck } from './swarmdeck.ts'
@@ -18,8 +18,8 @@ export interface Context {
 export interface Action {
   readonly description: string
   /**
-   * If true, no failure is injected during this action. Actions that run commands on the nodes need this, for
-   * example.
+   * If true, no failure is injected during this action. Set it if a failure would break the test code itself,
+   * for example because the action runs commands directly on the nodes.
    */
   readonly withoutFailure?: boolean
   /**
@@ -38,7 +38,7 @@ export interface ActionResult {
   readonly backup?: BackupRequest
   /** The backup that the action tried to restore over the workload's data. */
   readonly restored?: Backup
-  /** Writes that the action deleted on purpose, as an application would. */
+  /** The IDs of writes that the action deleted on purpose. They do not count as data loss. */
   readonly deletedWrites?: readonly string[]
   /**
    * Runs after the injected failure ends and before the test waits for the services. Returns any mismatches

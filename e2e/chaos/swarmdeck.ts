@@ -103,7 +103,10 @@ export class Swarmdeck {
     return data
   }
 
-  /** Runs an action to completion. The test never sends `acceptDataLoss`. */
+  /**
+   * Runs an action and waits for it to finish. The test never sets `acceptDataLoss`, so Swarmdeck must reject
+   * any action that needs this confirmation.
+   */
   act(action: ActionInput): Promise<Outcome> {
     return this.change('POST', `/api/actions?wait=${OPERATION_TIMEOUT_S}`, action)
   }

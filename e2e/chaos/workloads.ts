@@ -12,9 +12,9 @@ export interface Workload {
   readonly image: string
   readonly folder: string
   readonly environment: Readonly<Record<string, string>>
-  /** Stores the write `$id` durably. */
+  /** A shell command that stores the value of `$id` and flushes it to disk. */
   readonly write: string
-  /** Adds bulk data, which makes operations last long enough to be interrupted. */
+  /** A shell command that adds enough data to make backups and moves slow, so that failures can interrupt them. */
   readonly addBulk: string
   /**
    * A shell command that prints the ID of every write. Bulk data counts as one write, with its checksum in the
@@ -25,7 +25,7 @@ export interface Workload {
 
 export const BULK_PREFIX = 'bulk-'
 
-/** Reads the volume in the current directory. */
+/** A shell command that prints the ID of every write. It must run in the volume's directory. */
 export const READ_FILES = `[ ! -e log ] || cat log; [ ! -e bulk ] || echo "${BULK_PREFIX}$(md5sum <bulk | head -c 32)"`
 
 const files: Workload = {

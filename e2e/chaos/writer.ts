@@ -30,7 +30,7 @@ export class Writer {
     this.#finished = this.#run()
   }
 
-  /** Whether one container acknowledges several writes in a row within the timeout. */
+  /** Waits until a single container has acknowledged three writes in a row. Returns false on timeout. */
   async waitUntilWritable(timeoutMs: number): Promise<boolean> {
     const deadline = Date.now() + timeoutMs
     const start = this.acknowledged.length
@@ -61,7 +61,7 @@ export class Writer {
     const session = this.#lab.attach(task, `while read -r id; do ${write} || exit; echo "$id"; done`)
     const reader = createInterface(session.stdout)
     const responses = reader[Symbol.asyncIterator]()
-    // Do not wait for the last response: a paused container never sends it.
+    // When the writer is stopped, do not wait for a pending response. A paused container would never send it.
     const disconnect = (): void => reader.close()
     this.#stop.signal.addEventListener('abort', disconnect)
     // Writing to a closed session fails. The error can be ignored, because that write is never acknowledged.

@@ -1,4 +1,4 @@
-// The built app in real Electron, driven by Playwright.
+// Launches the built app in Electron and controls it with Playwright.
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
@@ -9,7 +9,7 @@ import { type Folders, kill, readLogFile, stop } from '../fixtures/host.ts'
 import { needsVirtualDisplay } from './display.ts'
 import { type DesktopSession, electronFlags } from './session.ts'
 
-/** Before exiting, the app restarts any services that an operation stopped. This timeout allows for that. */
+/** Quitting can be slow, because the app first restarts any services that a running operation has stopped. */
 const QUIT_TIMEOUT_MS = 30_000
 
 export interface LaunchOptions {
@@ -48,8 +48,8 @@ export class DesktopApp {
   }
 
   /**
-   * Starts the app, or returns the running one, without waiting for a window. `options` apply to this start only.
-   * Also gives the app read access to any files that the test has written to the home and data folders.
+   * Starts the app unless it is already running. Does not wait for a window. `options` apply to this start only.
+   * Also makes the app's user the owner of any files that the test has written to the home and data folders.
    */
   async launch(options: LaunchOptions = {}): Promise<ElectronApplication> {
     this.session.giveToUser(this.#rootDir)
@@ -63,11 +63,12 @@ export class DesktopApp {
       env: this.#env(options),
       cwd: this.#options.folders.home,
       ...(this.#options.acceptDownloads === true && { acceptDownloads: true }),
-      // The user who runs Electron cannot access the default folder.
+      // Electron may run as another user, who cannot access Playwright's default artifacts folder.
       artifactsDir: this.#path('downloads'),
     })
     app.context().setDefaultTimeout(this.#options.actionTimeoutMs ?? 30_000)
-    // The app handles `beforeunload` itself. Without a listener, Playwright would try to close a dialog that does not exist.
+    // The app handles `beforeunload` itself, so no browser dialog appears. This empty listener stops
+    // Playwright from trying to dismiss that dialog.
     app.context().on('dialog', () => {})
     deferEvaluations(app)
     this.#running = { app, process: app.process() }
@@ -104,7 +105,7 @@ export class DesktopApp {
     }
   }
 
-  /** The open windows; none if the app is not running. */
+  /** Returns an empty array if the app is not running. */
   windows(): Page[] {
     return this.#running?.app.windows() ?? []
   }
@@ -140,7 +141,10 @@ export class DesktopApp {
     return readLogFile(this.#options.folders) + this.#output
   }
 
-  /** Shares the code and font caches among all app instances in a session, which cuts startup CPU time by 25%. */
+  /**
+   * Links Chromium's code cache to a folder that all app instances in the session share. Together with the
+   * caches that `#env` shares, this cuts the CPU time for startup by 25%.
+   */
   #shareCodeCache(): void {
     const shared = join(this.session.cacheDir, 'chromium')
     const profile = join(this.#options.folders.data, 'chromium')
@@ -186,8 +190,9 @@ export class DesktopApp {
 }
 
 /**
- * Runs each `app.evaluate` callback in a separate task. Otherwise the inspector interrupts the main process, and
- * the result can be garbage collected before it is read ("Resulting promise was garbage collected").
+ * Patches `app.evaluate` so that each callback runs from a timer. Without the timer, the debugger interrupts
+ * the main process to run the callback, and the result can be garbage collected before Playwright reads it
+ * ("Resulting promise was garbage collected").
  */
 function deferEvaluations(app: ElectronApplication): void {
   const evaluate = app.evaluate.bind(app)

@@ -1,4 +1,5 @@
-// A display for Electron: the user's own, or Xvfb with a window manager.
+// Provides a display for Electron. This is either the user's display or a virtual display (Xvfb) with a
+// window manager.
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { homedir } from 'node:os'
@@ -67,7 +68,7 @@ export async function openDisplay(): Promise<Display> {
   return { env, close }
 }
 
-/** The helper exits with this process, even if this process is killed. */
+/** Starts a child process that the kernel terminates when the test process exits or is killed. */
 const startHelper = (program: string, args: readonly string[], env = {}) =>
   spawn('setpriv', ['--pdeathsig', 'TERM', program, ...args], { env: { ...process.env, ...env } })
 

@@ -11,7 +11,7 @@ export interface ElectronRuntime {
   /** The value for ELECTRON_OVERRIDE_DIST_PATH and electron-builder's `electronDist`. */
   readonly distDir: string
   readonly executable: string
-  /** May be older than the version in package.json. */
+  /** The Electron version. The conda-forge fallback may be older than the version in package.json. */
   readonly version: string
 }
 
@@ -25,8 +25,8 @@ const packages: RequiredPackages = {
 }
 
 /**
- * Tries ELECTRON_OVERRIDE_DIST_PATH, then Electron's own download, then conda-forge.
- * Rejects with the reason if Electron cannot run on this machine.
+ * Uses the Electron in ELECTRON_OVERRIDE_DIST_PATH if that variable is set. Otherwise, tries the official
+ * download and then conda-forge. Throws if Electron cannot run on this machine.
  */
 export async function obtainRuntime(): Promise<ElectronRuntime> {
   const executable = (await ensureElectron()) ?? (await obtainFallback())
@@ -47,7 +47,7 @@ export async function obtainRuntime(): Promise<ElectronRuntime> {
 async function obtainFallback(): Promise<string> {
   const override = process.env.ELECTRON_OVERRIDE_DIST_PATH
   if (override !== undefined)
-    throw new Error(`ELECTRON_OVERRIDE_DIST_PATH (${override}) contains no Electron`)
+    throw new Error(`Electron was not found in ELECTRON_OVERRIDE_DIST_PATH (${override})`)
   if (process.platform !== 'linux') throw new Error('Electron could not be downloaded')
   try {
     const folder = await obtainCondaPackage({
@@ -60,7 +60,7 @@ async function obtainFallback(): Promise<string> {
         // This symlink points to a path on the machine that built the package.
         rmSync(join(dist, 'libGLESv2.so'), { force: true })
         chmodSync(dist, 0o755)
-        // Chromium needs the setuid helper if the kernel denies user namespaces.
+        // If the kernel does not allow user namespaces, Chromium's sandbox needs this program to be setuid root.
         if (process.getuid?.() === 0) chmodSync(join(dist, 'chrome-sandbox'), 0o4755)
       },
     })

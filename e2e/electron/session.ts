@@ -1,5 +1,6 @@
-// Everything that tests and benchmarks need to start Electron with its sandbox on: the runtime, a display and a user.
-// The lab needs root, but Chromium's sandbox does not work as root, so Electron is started as a non-root user.
+// Provides what tests and benchmarks need to start Electron with its sandbox enabled: the Electron binary, a
+// display and a user account. Tests run as root to create a test swarm, but Chromium's sandbox does not work
+// for root. Electron is therefore started as a non-root user.
 import { type ChildProcessWithoutNullStreams, execFileSync, spawn, spawnSync } from 'node:child_process'
 import { chmodSync, cpSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -12,22 +13,22 @@ import { type ElectronRuntime, obtainRuntime } from './runtime.ts'
 
 const projectDir = join(import.meta.dirname, '..', '..')
 
-/** Virtual displays have no usable GPU, and without this flag no frame is drawn there. */
+/** Virtual displays have no usable GPU. Without this flag, Electron would draw nothing on them. */
 export const electronFlags = ['--disable-gpu']
 
 export interface DesktopSession {
   readonly runtime: ElectronRuntime
   /** The non-root user who runs Electron. Null if Electron runs as the current user. */
   readonly user: { readonly uid: number; readonly gid: number } | null
-  /** The built app, to pass to Electron as its first argument. Build before you start the session. */
+  /** The app folder to pass to Electron. It may be a copy, so build the app before starting the session. */
   readonly appDir: string
   /** The `executablePath` for Playwright's `_electron.launch`. Undefined on Windows, where the default works. */
   readonly playwrightExecutable: string | undefined
-  /** An empty folder that the session's user can write to. It lasts until `close`. */
+  /** An initially empty folder that Electron can write to. `close` deletes it. */
   readonly cacheDir: string
   /** Returns the environment variables for running a program on the session's display with the given home folder. */
   environment(home: string): Record<string, string>
-  /** Makes the session's user the owner of these files and folders. */
+  /** Makes the user who runs Electron the owner of these files and folders. */
   giveToUser(...paths: string[]): void
   /**
    * Returns `path` if the user who runs Electron can read it. Otherwise, returns the path of a readable copy,
@@ -81,7 +82,8 @@ export async function startDesktopSession(): Promise<DesktopSession> {
   giveToUser(cacheDir)
   const distDir = makeReadable(original.distDir)
   const executable = join(distDir, relative(original.distDir, original.executable))
-  // Playwright injects its loader only if it finds Electron itself. Without the loader, a launch sometimes hangs.
+  // Playwright does not inject its loader script if `executablePath` is set. Without that script, Electron
+  // sometimes hangs at launch, so the launcher below loads it explicitly.
   const playwrightDir = dirname(createRequire(import.meta.url).resolve('playwright-core/package.json'))
   const loader = makeReadable(join(playwrightDir, 'lib', 'server', 'electron', 'loader.js'))
   const asUser =
@@ -110,8 +112,8 @@ export async function startDesktopSession(): Promise<DesktopSession> {
 }
 
 /**
- * Returns the `nobody` account if this process runs as root, and null otherwise. That account exists on
- * every Linux system, so the tests need not create one.
+ * If this process runs as root, returns the account in SWARMDECK_E2E_USER. The default is `nobody`, which
+ * exists on every Linux system. Returns null if this process does not run as root.
  */
 function findOrdinaryUser(): DesktopSession['user'] {
   if (process.getuid?.() !== 0) return null

@@ -1,8 +1,9 @@
 # Tracks which process owns a lab's folder, names and addresses, and cleans up abandoned labs. Sourced by lab.sh.
 CLAIMS=/run/swarmdeck-lab                              # one file per NAME, containing the path of that lab's folder
 
-# A process is identified by its PID and start time, because PIDs are reused. Zombies count as dead.
-# This uses only Bash builtins, because it runs for every command that a test sends to a host.
+# Prints the start time of process $1, or nothing if the process has exited or is a zombie. PIDs are reused, so
+# a process is identified by its PID together with its start time.
+# For speed, this function uses only Bash builtins: it runs for every command that a test sends to a host.
 born() {
   local stat
   { read -r stat <"/proc/$1/stat"; } 2>/dev/null || return 0
@@ -12,7 +13,8 @@ born() {
 identity() { echo "$1 $(born "$1")"; }
 alive() { local pid start; read -r pid start <<<"$1"; [ -n "$pid" ] && [ -n "$start" ] && [ "$(born "$pid")" = "$start" ]; }
 
-# Checks if the lab in folder $1 is in use. Its owner is LAB_OWNER or, without one, its registry process.
+# Checks whether the process that owns the lab in folder $1 is still running. The owner is LAB_OWNER if that
+# variable was set, and otherwise the lab's registry process.
 lives() { [ -e "$1/owner" ] && alive "$(<"$1/owner")"; }
 
 # Allows only one `up` or `down` at a time on this computer.
@@ -23,7 +25,8 @@ with_lock() {
   exec 9>&-
 }
 
-# Reserves the lab's folder, names and addresses, or reports who uses them. Cleans up labs whose owner has exited.
+# Reserves the lab's folder, name prefix and IP addresses, and fails if any of them is in use. Leftovers of a
+# lab whose owner process has exited are removed first.
 claim() {
   local holder device
   [[ $NAME =~ ^[a-z]{1,6}$ ]] || fail "LAB_NAME must be 1 to 6 lowercase letters, not '$NAME'"
@@ -50,13 +53,15 @@ claim() {
   [ -z "${LAB_OWNER:-}" ] || { setsid "$HERE/lab.sh" guard </dev/null >/dev/null 2>&1 9>&- & echo $! >"$LAB/guard"; disown; }
 }
 
-# A lab needs about 500 MB. Docker syncs every small write to disk, so a tmpfs is faster if there is enough memory.
+# Checks whether more than 8 GiB of memory is available. If so, the lab's files (about 500 MB) go on a tmpfs.
+# That is faster, because Docker syncs every small write to disk.
 has_memory() { [ "$(awk '/^MemAvailable/ {print $2}' /proc/meminfo)" -gt $((8 * 1024 * 1024)) ]; }
 
-# Called once the lab has started. Without LAB_OWNER, the lab keeps running until `lab.sh down`.
+# If LAB_OWNER is not set, makes the registry process the lab's owner. The lab then runs until `lab.sh down`.
 settle() { [ -n "${LAB_OWNER:-}" ] || cp "$LAB/registry.pid" "$LAB/owner"; }
 
-# Removes the lab when its owner exits, so that a killed test run leaves nothing behind. Until then, reboots hosts on request.
+# Runs in the background and removes the lab when its owner process exits, so that a killed test run leaves
+# nothing behind. Also restarts any host on which `reboot` was run.
 guard() {
   local owner node; owner=$(cat "$LAB/owner")
   export LAB
@@ -70,7 +75,7 @@ guard() {
   with_lock sweep_owned "$owner"
 }
 
-# Another run may have claimed the folder since owner $1 released it.
+# Removes the lab only if process $1 still owns it. Another test run may have taken over the folder.
 sweep_owned() { [ "$(cat "$LAB/owner" 2>/dev/null)" != "$1" ] || sweep; }
 
 # Removes the lab's processes, namespaces, network interfaces, cgroups and files.

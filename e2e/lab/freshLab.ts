@@ -7,7 +7,7 @@ import { promisify } from 'node:util'
 
 const execute = promisify(execFile)
 const script = join(import.meta.dirname, 'lab.sh')
-/** lab.sh exits with this code if the folder, names or addresses are already in use. */
+/** lab.sh exits with this code if the lab's folder, name prefix or IP addresses are already in use. */
 const IN_USE_EXIT_CODE = 3
 const letters = 'abcdefghijklmnopqrstuvwxyz'
 
@@ -18,8 +18,8 @@ export interface FreshLabOptions {
   /** The number of hosts with this computer's operating system, starting at node1. */
   readonly hosts: number
   /**
-   * Maps each extra host to its base system. `bare` has no Docker. `sid` and `trixie` have newer Docker
-   * versions.
+   * Additional hosts, as a map from hostname to operating system image. `bare` has no Docker installed. The
+   * Debian releases `sid` and `trixie` have newer Docker versions.
    */
   readonly more?: Readonly<Record<string, 'bare' | 'sid' | 'trixie'>>
   /** Creates a swarm with this many managers, starting at node1. The default, 0, creates no swarm. */
@@ -31,11 +31,11 @@ export interface FreshLab {
   /** The first three octets of the hosts' IP addresses. */
   readonly net: string
   address(node: string): string
-  /** `SHA256:…` of the host's key. */
+  /** Returns the fingerprint of the node's SSH host key, as `SHA256:…`. */
   fingerprint(node: string): string
   /** The path of the private SSH key for the `root` and `ops` accounts. */
   readonly key: string
-  /** An SSH endpoint for root, with the host key pinned. */
+  /** Returns the settings for an SSH connection as root, including the expected host key. */
   ssh(node: string): {
     kind: 'ssh'
     host: string
@@ -53,7 +53,10 @@ export interface FreshLab {
   down(): Promise<void>
 }
 
-/** Returns a skip reason if a base system is missing, or null. `lab.sh base SUITE` builds base systems. */
+/**
+ * Returns a reason to skip the test if one of these operating system images has not been built, and null
+ * otherwise. `lab.sh base SUITE` builds an image.
+ */
 export function noBase(...suites: readonly ('bare' | 'sid' | 'trixie')[]): string | null {
   const missing = suites.filter(
     (suite) => !existsSync(join(process.env['BASES'] ?? '/var/tmp', `lab-base-${suite}`, 'usr/sbin/sshd')),

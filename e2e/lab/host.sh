@@ -1,7 +1,7 @@
 # Creates, starts and stops a lab host, including its disk, network and init process. Sourced by lab.sh.
 
-# The bridge that connects the hosts and this computer. It has its own namespace, so that traffic between hosts
-# bypasses this computer's firewall, which an existing Docker installation may have set to drop it.
+# Creates the bridge that connects the hosts and this computer. If Docker is installed on this computer, its
+# firewall rules may drop bridged traffic. The bridge has its own network namespace to avoid those rules.
 make_switch() {
   ip netns add "$SWITCH"
   ip -n "$SWITCH" link set lo up
@@ -53,7 +53,8 @@ stop_host() {
 # Restarts host $1 after its `reboot` command has run.
 reboot_host() { rm "$LAB/$1/disk/reboot-requested" && stop_host "$1" && start_host "$1"; }
 
-# On a very busy computer, dockerd exits after waiting 15 s for containerd, so it is restarted if necessary.
+# Waits until Docker responds on host $1. On a very busy computer, dockerd exits after waiting 15 s for
+# containerd. In that case, this function starts dockerd again.
 wait_engine() {
   local try
   for try in $(seq 150); do
@@ -75,7 +76,7 @@ host_init() {
   mount -t sysfs sysfs "$root/sys"                      # shows this host's network devices
   mount --rbind /sys/fs/cgroup "$root/sys/fs/cgroup"    # a new sysfs does not include the cgroups
   for dir in run tmp; do mount -t tmpfs tmpfs "$root/$dir"; done; chmod 1777 "$root/tmp"
-  # The hosts share this computer's kernel, so each start gets its own boot ID.
+  # The hosts share this computer's kernel, so their boot ID would never change. Fake a new ID for each start.
   cat /proc/sys/kernel/random/uuid >"$root/run/boot_id"
   mount --bind "$root/run/boot_id" "$root/proc/sys/kernel/random/boot_id"
   mkdir -p "$root/var/lib/docker"
@@ -112,7 +113,8 @@ make_host() {
   cp "$disk/root/.ssh/authorized_keys" "$disk/home/ops/.ssh/"
   chown -R 2001:2001 "$disk/home/ops"; chown -R 2002:2002 "$disk/home/guest"
   echo '{}' >"$disk/root/.docker/config.json"               # hides this computer's registry credentials
-  # Hide root's startup files too: sshd starts a shell for every command, and version managers add half a second each.
+  # Also hide root's shell startup files. sshd starts a shell for every command, and version managers in those
+  # files would add half a second each time.
   : >"$disk/root/.bashrc"; : >"$disk/root/.profile"
   echo 'nameserver 127.0.0.1' >"$disk/etc/resolv.conf"      # nothing listens here, so DNS lookups fail immediately
   { echo '127.0.0.1 localhost'; echo "$NET.2 registry.lab"; for i in $(seq 9); do echo "$NET.$((10 + i)) node$i"; done; } >"$disk/etc/hosts"
@@ -131,18 +133,20 @@ AllowStreamLocalForwarding $([ $port = 22 ] && echo yes || echo no)
 AllowTcpForwarding $([ $port = 22 ] && echo yes || echo no)
 CONFIG
   done
-  # This `reboot` hides the real command and never calls the kernel. The lab's guard process restarts the host.
+  # Replace `reboot` with a script that only creates a marker file. `guard` in claim.sh then restarts the host.
   mkdir -p "$disk/usr/sbin"
   printf '#!/bin/sh\nsetsid sh -c "service docker stop; : >/reboot-requested" </dev/null >/dev/null 2>&1 &\n' >"$disk/usr/sbin/reboot"
   chmod 755 "$disk/usr/sbin/reboot"
-  # In a sandbox, root cannot raise limits, so Debian's init script fails at `ulimit`. Patch it now and after installs.
+  # In a sandbox, root cannot raise resource limits, so Docker's init script fails at `ulimit`. Patch the script
+  # now, and add an apt hook that patches it again after each package installation.
   mkdir -p "$disk/etc/apt/apt.conf.d" "$disk/etc/init.d"
   local fix="sed -i 's/^\\([[:space:]]*ulimit .*[^e]\\)\$/\\1 || true/' /etc/init.d/docker 2>/dev/null || true"
   echo "DPkg::Post-Invoke { \"$fix\"; };" >"$disk/etc/apt/apt.conf.d/99lab"
   [ ! -e "$BASE/etc/init.d/docker" ] || { cp -p "$BASE/etc/init.d/docker" "$disk/etc/init.d/"; (cd "$disk" && sh -c "${fix//\/etc/etc}"); }
   # Hide the base system's engine key with an overlay whiteout. Otherwise all hosts would have the same engine ID.
   [ ! -e "$BASE/etc/docker/key.json" ] || mknod "$disk/etc/docker/key.json" c 0 0
-  # Hide this computer's Docker options. Skip bare hosts, where dpkg would prompt about the existing file.
+  # Hide this computer's Docker options with an empty file. Skip hosts without Docker, because dpkg would prompt
+  # about the file when Docker is installed later.
   [ ! -e "$BASE/etc/default/docker" ] || : >"$disk/etc/default/docker"
   cat >"$disk/etc/docker/daemon.json" <<JSON
 { "insecure-registries": ["$REGISTRY"], "storage-driver": "overlay2", "userland-proxy": false, "cgroup-parent": "/$NAME-$node" }

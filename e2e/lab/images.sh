@@ -11,8 +11,8 @@ CONFIG
 }
 
 registry() {
-  # Without an owner, a lab counts as alive only while its registry runs.
-  [ -e "$LAB/guard" ] || fail "registry needs a lab that was started with LAB_OWNER"
+  # Without LAB_OWNER, the registry process owns the lab. Stopping the registry would make the lab look abandoned.
+  [ -e "$LAB/guard" ] || fail "the registry command works only in a lab that was started with LAB_OWNER"
   case $1 in
     stop) kill -9 "$(cut -d' ' -f1 "$LAB/registry.pid")" ;;
     start)
@@ -31,7 +31,7 @@ push_images() {
   push_image chatty:1.0 '' '["sh","-c","h=$(hostname); i=0; while :; do for n in $(seq ${RATE:-10}); do i=$((i+1)); echo \"line $i from $h\"; done; sleep 1; done"]' chatty
 }
 
-# $1 name:tag, $2 HEALTHCHECK or '', $3 CMD, $4 version shown by the web page
+# Arguments: the image's name:tag, a HEALTHCHECK instruction (or ''), the CMD, and the text of index.html.
 push_image() {
   local root="$LAB/image"
   rm -rf "$root"; mkdir -p "$root"/{bin,www,etc,tmp,data}

@@ -37,7 +37,7 @@
 # Registry: registry.lab:5000 (plain HTTP, known to every host; from this machine $LAB_NET.2:5000). Images pushed there by `up`:
 #   web:1.0 web:2.0 (httpd on 80, /index.html names the version) · crash:1.0 (exits 3 after 1 s)
 #   sick:1.0 (healthcheck always fails) · chatty:1.0 (prints RATE lines/s, env RATE, default 10)
-# Not possible on a kernel without IPVS and NFS: the ingress routing mesh and NFS mounts. Publish ports in mode=host here.
+# The ingress routing mesh needs IPVS, and NFS mounts need NFS support in the kernel. Without IPVS, publish ports with mode=host.
 #
 # An existing Docker installation is not affected: the lab does not use or change its sockets, folders or firewall rules.
 set -euo pipefail
@@ -183,7 +183,7 @@ swarm() {
 reset() {
   local node
   for node in $(hosts); do
-    # A busy engine, or one whose swarm has no leader, may refuse at first.
+    # Retry, because Docker may refuse to leave the swarm while it is busy or the swarm has no leader.
     for _ in 1 2 3 4 5 6; do
       on "$node" docker swarm leave --force >/dev/null 2>&1 || true
       [ "$(on "$node" docker info --format '{{.Swarm.LocalNodeState}}' 2>/dev/null || true)" != inactive ] || break

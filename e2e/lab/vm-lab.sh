@@ -138,7 +138,8 @@ up() {
   [ -z "$(ip -o -4 addr show to "$LINK.0/24")" ] || fail "the addresses $LINK.x are in use here; choose others with VM_NET="
   ip tuntap add dev "$TAP" mode tap; ip addr add "$LINK.1/24" dev "$TAP"; ip link set "$TAP" up
   # User Mode Linux starts a host process for each guest process. A PID namespace makes them all exit with the kernel.
-  # It is pinned to one CPU, because each system call switches between two processes, which is much slower across CPUs.
+  # The VM runs on one CPU only. Each guest system call switches between two host processes, which is much
+  # slower if they run on different CPUs.
   setsid env -u TMPDIR taskset -c "$(taskset -pc $$ | grep -o '[0-9]*$')" unshare --pid --fork --kill-child --mount-proc \
     env LD_PRELOAD="$VM/pad-xsave.so" linux.uml mem="${MEMORY:-4096}M" ubd0="$VM/disk.cow,$VM/base.img" root=/dev/ubda rw init=/init quiet \
     eth0=tuntap,"$TAP" con=null con0=null,fd:1 \
@@ -162,7 +163,7 @@ up() {
 }
 
 down() {
-  # Its init process ignores all other signals.
+  # Use SIGKILL, because the VM's init process ignores all other signals.
   if running; then kill -KILL "$(cut -d' ' -f1 "$VM/pid")" 2>/dev/null || true; fi
   ip link del "$TAP" 2>/dev/null || true
   rm -f "$VM/pid" "$VM/owner" "$VM/disk.cow"

@@ -10,7 +10,7 @@ export class ActionDialog {
   readonly cancel: Locator
   readonly error: Locator
   readonly recheck: Locator
-  /** The field for typing the name to confirm an irreversible action. */
+  /** The field in which the user types the resource's name to confirm an irreversible action. */
   readonly typedName: Locator
 
   constructor(page: Page) {

@@ -1,4 +1,4 @@
-// Page objects for opening a cluster and navigating between its pages.
+// Page objects for opening a cluster and using its pages.
 import { type Locator, type Page, expect } from '@playwright/test'
 import type { Swarmdeck } from '../fixtures/swarmdeck.ts'
 import { Operations } from './operations.ts'
@@ -68,7 +68,8 @@ export class Screen {
   /** Navigates to a route within the cluster without reloading, and waits until the new page is rendered. */
   async goTo(route: string): Promise<void> {
     await this.page.evaluate((hash) => (location.hash = hash), `/c/${this.#id}/${route}`)
-    // A route may redirect. The old page stays visible until the final one is rendered.
+    // A route may redirect, and the old page stays visible in the meantime. Wait until the rendered page
+    // matches the URL.
     await this.page.waitForFunction(() => {
       const [requested = ''] = location.hash.slice(1).split('?')
       const rendered = document.querySelector<HTMLElement>('main[data-page]')?.dataset['page'] ?? requested

@@ -21,7 +21,7 @@ export class ClusterPage {
     return this.#screen.main.getByRole('switch', { name: 'Autolock' })
   }
 
-  /** Clicks the switch's track, because the input itself is hidden. */
+  /** Clicks the switch's label, because the input itself is hidden. */
   async toggleAutolock(): Promise<void> {
     await this.#screen.region('Autolock').locator('label').click()
   }
@@ -31,7 +31,7 @@ export class ClusterPage {
     return this.#screen.dialog.getByText(/^SWMKEY-1-/)
   }
 
-  /** Reads the clipboard by pasting into the command palette, which has no side effects. */
+  /** Returns the clipboard text. It is read by pasting into the command palette, where pasting changes nothing. */
   async clipboard(): Promise<string> {
     const { page } = this.#screen
     await page.keyboard.press('Control+k')

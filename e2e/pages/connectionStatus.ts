@@ -23,7 +23,7 @@ export class ConnectionStatus {
     return this.page.getByRole('main').getByRole('alert')
   }
 
-  /** The banner above stale data. */
+  /** The banner that warns that the data on the page may be outdated. */
   get banner(): Locator {
     return this.page
       .getByRole('main')

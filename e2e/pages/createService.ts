@@ -36,7 +36,7 @@ export class CreateService {
     await this.#page.getByRole('option', { name: value, exact: true }).click()
   }
 
-  /** Adds a row, such as a `port` or `mount`, and returns it. */
+  /** Adds a row to a list in the form, and returns the row. `noun` is the row type, such as `port` or `mount`. */
   async add(section: string, noun: string): Promise<Locator> {
     const region = this.section(section)
     await region.getByRole('button', { name: `Add ${noun}` }).click()

@@ -11,7 +11,7 @@ export interface DownloadedLine {
 
 export class Logs {
   readonly pane: Locator
-  /** Contains only the rendered lines: the visible ones and a few around them. */
+  /** The list is virtualized, so it contains only the visible lines and a few lines around them. */
   readonly lines: Locator
   readonly search: Locator
   readonly hits: Locator
@@ -19,7 +19,7 @@ export class Logs {
   readonly onlyHits: Locator
   readonly pause: Locator
   readonly follow: Locator
-  /** The button that scrolls to the end, such as `120 new lines`. */
+  /** The button that scrolls to the end of the log. It has a label such as `120 new lines`. */
   readonly newLinesButton: Locator
   /** The highlighted search matches. */
   readonly marks: Locator

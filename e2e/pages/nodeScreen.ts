@@ -1,4 +1,4 @@
-// A node's detail page: its actions menu and its direct connection.
+// A node's detail page, with its actions menu and the status of Swarmdeck's connection to the node.
 import type { Locator } from '@playwright/test'
 import type { Screen } from './cluster.ts'
 
@@ -6,7 +6,6 @@ export class NodeScreen {
   readonly #screen: Screen
   readonly #hostname: string
   readonly title: Locator
-  /** The panel about the connection to the node. */
   readonly connection: Locator
   /** The connection status, such as `Ready`. */
   readonly state: Locator

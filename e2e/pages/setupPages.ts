@@ -26,7 +26,7 @@ export class SetupPages {
     return this.page.getByRole('heading', { level: 1 })
   }
 
-  /** A server's card, by hostname. Until the hostname is known, use its address. */
+  /** Finds a server's card. `name` is the hostname, or the address if the wizard has not read the hostname yet. */
   server(name: string): Locator {
     return this.page.getByRole('listitem', { name, exact: true })
   }
@@ -38,7 +38,7 @@ export class SetupPages {
     await this.page.getByRole('checkbox', { name: /^I verified / }).click()
   }
 
-  /** Sets the image for the network test. Uses only the keyboard, because some specs count clicks. */
+  /** Sets the image for the network test. Uses the keyboard, because some tests limit the number of mouse clicks. */
   async setTestImage(image: string): Promise<void> {
     await this.page.getByRole('button', { name: /^Advanced/ }).press('Enter')
     await this.page.getByLabel('Test image').fill(image)

@@ -51,14 +51,14 @@ export class StackScreen {
     await expect(this.summary).toBeVisible()
   }
 
-  /** A plan item, such as `web`. */
+  /** Finds a resource in the deployment plan by name, such as the service `web`. */
   item(name: string): Locator {
     return this.#screen.main
       .getByRole('navigation', { name: 'Plan items' })
       .getByRole('button', { name: new RegExp(`\\b${name}\\b`) })
   }
 
-  /** A field of the selected plan item. */
+  /** Finds the row for one setting of the resource that is selected in the deployment plan. */
   field(item: string, name: string): Locator {
     return this.#screen.region(item).getByRole('row').filter({ hasText: name })
   }

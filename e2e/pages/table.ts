@@ -32,7 +32,7 @@ export class Table {
     return this.grid.getByRole('button', { name: label, exact: true })
   }
 
-  /** A button in a filter group, such as `Running` in `Status`. Ignores the count in its label. */
+  /** Finds a filter button, such as `Running` in the `Status` group. The row count on the button is ignored. */
   facet(label: string, value: string): Locator {
     return this.#page
       .getByRole('group', { name: label, exact: true })

@@ -29,7 +29,7 @@ for (const { colorScheme, ...size } of windows) {
   test(`has no accessibility violations at ${size.width}x${size.height} in ${colorScheme} mode`, async ({
     swarmdeck,
   }) => {
-    // About fifty scans of two seconds each, and much longer on a busy computer.
+    // The test runs about fifty scans. Each takes two seconds, or much longer on a busy computer.
     test.setTimeout(900_000)
     const page = await swarmdeck.open()
     await page.setViewportSize(size)

@@ -1,4 +1,5 @@
-// The always-on host: connecting to it, moving a cluster to it, and reconnecting after an outage.
+// Tests the always-on host (Swarmdeck running as a service on a server): connecting to it, moving a cluster to
+// it, and reconnecting after an outage.
 import { join } from 'node:path'
 import { killService, removeService, startService } from '../../src/testing/lab/fakeSystemdService.ts'
 import { expect, test } from '../fixtures/swarmdeck.ts'

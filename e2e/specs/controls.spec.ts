@@ -51,7 +51,7 @@ function findCoveredControls(): string[] {
     if (control instanceof HTMLAnchorElement && control.closest('td') !== null) control.focus()
     control.scrollIntoView({ block: 'center', inline: 'center' })
     const box = [...control.getClientRects()].find(({ width, height }) => width > 3 && height > 3)
-    // The skip link is above the viewport until it has focus.
+    // Ignore controls above the viewport. The skip-to-content link stays there until it receives focus.
     if (box === undefined || box.bottom < 0) return []
     const hit = document.elementFromPoint(box.left + box.width / 2, box.top + box.height / 2)
     if (hit !== null && (control.contains(hit) || hit.closest('label')?.contains(control) === true)) return []
@@ -75,7 +75,7 @@ test('no control is covered by another element', async ({ swarmdeck }) => {
     await check(route)
     const tabs = await screen.main.getByRole('tab').allInnerTexts()
     for (const tab of tabs.slice(1)) {
-      // A stack's files tab opens a separate page, which may still be loading.
+      // A stack's files tab opens a separate page without these tabs. Go back and retry if the tab is missing.
       await expect(async () => {
         if (!(await screen.tab(tab).isVisible())) await screen.goTo(route)
         await screen.tab(tab).click({ timeout: 5_000 })

@@ -81,7 +81,7 @@ test('everyday tasks stay within their click limits', { tag: '@core' }, async ({
   await task('find the fullest node', 2, async (mouse) => {
     await mouse.click(sidebarLink('Nodes'))
     await mouse.click(button('Disk used'))
-    // Check the sort order instead of exact values, because the demo's disk usage grows during the week.
+    // Check the sort order instead of exact values, because the demo's disk usage depends on the day of the week.
     await expect(async () => {
       const cells = await main.locator('td[data-column=diskShare]').allInnerTexts()
       const [first = NaN, ...others] = cells.map((text) => parseInt(text))

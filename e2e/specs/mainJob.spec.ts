@@ -6,7 +6,7 @@ import { HostKeyDialog } from '../pages/hostKeyDialog.ts'
 import { Logs } from '../pages/logs.ts'
 import { StackScreen } from '../pages/stackScreen.ts'
 
-// The lab has no routing mesh, so the port is published in host mode.
+// The test swarm has no routing mesh, so the port is published in host mode.
 const stackFile = `services:
   web:
     image: registry.lab:5000/web:2.0
@@ -69,7 +69,7 @@ test(
 
     const url = `http://${lab.address('node1')}:8080/`
     await test.step('open its port', async () => {
-      // A slow manager is polled less often, so the new service can take a while to appear.
+      // Swarmdeck polls less often if the manager responds slowly, so the new service can take a while to appear.
       await screen.main.getByRole('link', { name: /^http:.*:8080/ }).click({ timeout: 90_000 })
       await expect.poll(() => desktop.openedExternally()).toEqual([url])
       expect(await (await fetch(url)).text()).toBe('web 2.0\n')

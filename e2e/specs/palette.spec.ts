@@ -1,4 +1,5 @@
-// The command palette clicks page buttons by name, so each of those buttons must exist.
+// Some commands in the command palette work by clicking a button on a page. They find the button by name, so
+// this test checks that those buttons exist.
 import { pageButtons } from '../../src/renderer/features/palette/pageButtons.ts'
 import { expect, test } from '../fixtures/swarmdeck.ts'
 

@@ -5,7 +5,7 @@ test(
   'a terminal survives navigation and reloads, and asks before stopping a running program',
   { tag: '@core' },
   async ({ cluster, docker }) => {
-    // Run on the manager, whose host key is already trusted.
+    // Run the task on the manager. Its SSH host key is already trusted, so the terminal opens without a prompt.
     await docker.run('web', 'registry.lab:5000/web:1.0', '--constraint', 'node.role==manager')
     const { page } = await cluster.open('services/web')
     await page.getByRole('button', { name: 'Terminal in web.1' }).click()

@@ -34,7 +34,7 @@ export class Camera {
 
   /** Captures both themes without reloading, so open dialogs and typed text are preserved. */
   async take(page: Page, name: string, options: ScreenshotOptions = {}): Promise<void> {
-    // Avoid hover styles.
+    // Move the pointer to a corner, so that no element shows its hover style.
     await page.mouse.move(2, 2)
     await this.#captureThemes(page, name)
     const others = (['narrow', 'largest'] as const).filter((size) => options[size] === true)

@@ -47,7 +47,7 @@ const screenshots: readonly Screenshot[] = [
   {
     name: 'overview',
     path: 'overview',
-    // Wait for "is starting" to disappear: the headline shows it for a moment after the service has started.
+    // The headline says "is starting" for a moment after a service has started. Wait for that text to disappear.
     act: (page) => page.getByRole('heading', { name: 'is starting' }).waitFor({ state: 'hidden' }),
     narrow: true,
   },
@@ -121,7 +121,8 @@ async function captureAll(page: Page, camera: Camera, only: string | undefined):
   await page.waitForURL(/\/c\/[^/]+\/overview/)
   const id = /\/c\/([^/]+)/.exec(page.url())?.[1] ?? ''
   await seedActivity(new Screen(page, id))
-  // Stops a form with unsaved changes from blocking the reload. This listener must be registered first.
+  // Stop forms with unsaved changes from blocking a reload. An init script is used so that this listener runs
+  // before the app's listener.
   await page.addInitScript(() =>
     addEventListener('beforeunload', (event) => event.stopImmediatePropagation()),
   )
@@ -153,7 +154,7 @@ async function reset(page: Page, path: string): Promise<void> {
   await waitForRender(page)
 }
 
-/** Runs a few actions, so that Activity and the tray have real entries. */
+/** Runs a few actions, so that the Activity page and the operations tray are not empty. */
 async function seedActivity(screen: Screen): Promise<void> {
   const dialog = new ActionDialog(screen.page)
   await screen.goTo('services/shop_web')

@@ -52,8 +52,9 @@ async function captureHostDetails(page: Page, clusterPath: string, camera: Camer
 }
 
 /**
- * The page must already show the overview of a swarm with three managers. Powers off two managers, restarts one
- * of them, then locks the first manager.
+ * Captures a swarm without quorum by powering off two managers. Then restores quorum, turns on autolock and
+ * restarts Docker to capture a locked swarm. The page must already show the overview of a swarm with three
+ * managers.
  */
 export async function captureFailures({ page, machines, camera }: LabContext): Promise<void> {
   await page.getByRole('heading', { name: /running|No services yet/ }).waitFor(longWait)

@@ -26,7 +26,7 @@ export const captureLab = (session: DesktopSession, camera: Camera): Promise<voi
     })
   })
 
-/** Skips the setup wizard, which saves a few minutes. */
+/** Takes only the screenshots of swarm failures. Skipping the setup wizard saves a few minutes. */
 export const captureFailuresOnly = (session: DesktopSession, camera: Camera): Promise<void> =>
   withLab(session, { hosts: 3, managers: 3 }, (machines) =>
     withWindow(session, async (open, { home, data }) => {
@@ -36,7 +36,7 @@ export const captureFailuresOnly = (session: DesktopSession, camera: Camera): Pr
     }),
   )
 
-/** Runs `take` on a new lab. If no lab can start, prints the reason and keeps the existing screenshots. */
+/** Starts test servers and passes them to `take`. If this computer cannot run them, prints the reason instead. */
 async function withLab(
   session: DesktopSession,
   options: FreshLabOptions,
@@ -56,7 +56,7 @@ async function withLab(
   }
 }
 
-/** Adds the host keys to known_hosts. This run skips the setup wizard, which would normally confirm them. */
+/** Adds the SSH host keys to known_hosts. This is needed if the keys were not confirmed in the setup wizard. */
 function trustHostKeys(machines: FreshLab, hosts: number, home: string): void {
   const lines = Array.from({ length: hosts }, (_, index) => {
     const node = `node${index + 1}`

@@ -1,5 +1,5 @@
-// Takes screenshots of the setup wizard while it creates a swarm with three managers from four servers. One
-// server has no Docker, and one has a blocked port.
+// Takes screenshots of the setup wizard. The wizard checks four servers, of which one has no Docker and another
+// has a blocked port. It then creates a swarm from the three servers that have Docker.
 import { SetupPages } from '../../e2e/pages/setupPages.ts'
 import { waitForRender } from './camera.ts'
 import { goTo, longWait, type LabContext } from './labContext.ts'

@@ -1,4 +1,4 @@
-// A manual backup of one workload or of the whole stack.
+// The chaos test action that backs up one service or the whole stack on demand.
 import type { DataSource } from '../../../src/shared/model/backup.ts'
 import type { Random } from '../random.ts'
 import type { Action, Context } from '../step.ts'

@@ -1,5 +1,5 @@
-// Pushes to the branch from which a small stack auto-deploys. Afterward, the stack must match the branch, or an
-// alert must explain why it does not.
+// Pushes to a Git branch that Swarmdeck deploys automatically. Afterward, either the deployed stack must match
+// the branch, or an alert must explain why the deploy failed.
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -38,11 +38,11 @@ const pushes: readonly Push[] = [
     apply: (repository, stepId) => repository.commit('Update', { [COMPOSE_PATH]: composeFile(stepId) }),
   },
   {
-    description: 'push a change behind two links',
+    description: 'push a change to a file that is reached through two symlinks',
     apply: (repository, stepId) => repository.commit('Edit', { 'current/site.env': `SITE=${stepId}` }),
   },
   {
-    description: 'push a link that points to another folder',
+    description: 'push a symlink that points to another folder',
     apply: (repository, stepId) =>
       repository.commit('Switch', { [`${stepId}/site.env`]: `SITE=${stepId}`, current: { link: stepId } }),
   },
@@ -76,7 +76,7 @@ const repositoryIn = (lab: Lab): string => join(lab.folder, 'repository')
 export function git(random: Random): Action {
   const push = random.pick(pushes)
   return {
-    description: `on the followed branch, ${push.description}`,
+    description: `on the auto-deployed branch, ${push.description}`,
     prerequisite: ({ lab }) => (existsSync(repositoryIn(lab)) ? null : setUp),
     async run(context) {
       const repository = new TestRepository(repositoryIn(context.lab))
@@ -97,7 +97,7 @@ export function git(random: Random): Action {
 
 /** Deploys two commits, so that a later force push can reset the branch to a previously deployed commit. */
 const setUp: Action = {
-  description: 'deploy a stack from Git and follow its branch',
+  description: 'deploy a stack from Git and turn on auto-deploy',
   async run({ lab, swarmdeck }) {
     const repository = new TestRepository(repositoryIn(lab))
     const files = { 'shared/site.env': 'SITE=blue' }
@@ -119,8 +119,8 @@ const setUp: Action = {
 }
 
 /**
- * Returns the environment variables that the branch defines. Returns null if Swarmdeck is expected not to
- * deploy the branch.
+ * Returns the environment variables that the service should have after the branch is deployed. Returns null if
+ * the Compose file on the branch is invalid, in which case Swarmdeck must not deploy it.
  */
 function readBranch({ url }: TestRepository): string | null {
   const version = /"(VERSION=\w+)"/.exec(readFileSync(join(url, COMPOSE_PATH), 'utf8'))?.[1]
@@ -142,7 +142,7 @@ async function readSpec(lab: Lab): Promise<string> {
   return parseTestVariables(await lab.docker(MANAGER, 'service', 'inspect', format, SERVICE))
 }
 
-/** Rejects unless exactly one container runs. */
+/** Reads the test's variables from the service's container. Throws unless exactly one container is running. */
 async function readRunning(lab: Lab): Promise<string> {
   const container = await lab.docker(
     MANAGER,
@@ -154,8 +154,8 @@ async function readRunning(lab: Lab): Promise<string> {
 }
 
 /**
- * Waits until the commit is deployed or Swarmdeck raises an alert. An alert for a valid commit results in
- * `failed`. The test accepts that result only if it injected a failure.
+ * Waits until the commit is deployed or Swarmdeck raises an alert. If the alert is about a valid commit, the
+ * outcome is `failed`. The test accepts that outcome only in a step with an injected failure.
  */
 async function waitForAutoDeploy(
   { lab, swarmdeck }: Context,
@@ -176,7 +176,7 @@ async function waitForAutoDeploy(
   }
   return {
     status: 'stuck',
-    detail: `${SERVICE} runs with ${running}, the branch has ${wanted}, and no alert says why.`,
+    detail: `${SERVICE} runs with ${running}, but the branch defines ${wanted}. No alert explains the difference.`,
   }
 }
 
@@ -199,7 +199,8 @@ async function readStatus(swarmdeck: Swarmdeck) {
     .find(({ name }) => name === RULE)?.last
   const open = alerts.parse(await swarmdeck.data('GET', '/api/alerts?state=open'))
   const alert = open.find(({ link }) => link?.kind === 'stack' && link.name === STACK)
-  // The alert of an earlier commit stays open until the alerts are evaluated again.
+  // An alert about an earlier commit stays open until Swarmdeck evaluates the alerts again. Accept the alert
+  // only if it contains the error of the latest run.
   return {
     last,
     alert: last?.outcome === 'failed' && alert?.because?.includes(last.detail) ? last.detail : undefined,

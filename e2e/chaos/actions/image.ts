@@ -1,4 +1,4 @@
-// Changes the registry or the service, and then runs an image update rule. The rule covers:
+// Changes the registry or a service, and then runs an automation rule that updates images. The rule applies to:
 // - a web service
 // - a finished job whose image never changes
 // - a running job for which a newer image exists
@@ -172,7 +172,7 @@ async function push(lab: Lab, source: string, target: string, build: string): Pr
 
 interface ServiceState {
   readonly image: string
-  /** This value changes whenever Docker receives a service update, even a no-op or one that is rolled back. */
+  /** Changes with every service update, even if the update changes nothing or is rolled back. */
   readonly lastUpdate: string
 }
 

@@ -1,4 +1,5 @@
-// Moves a workload to a new local volume, with its data. The service is stopped for the copy, so no write may be lost.
+// Migrates a workload's data to a new local volume. The service is stopped while the data is copied, so every
+// write must survive.
 import type { Random } from '../random.ts'
 import type { Action } from '../step.ts'
 import { SHELL_IMAGE, volumeName, workloadNames } from '../workloads.ts'

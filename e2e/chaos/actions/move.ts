@@ -1,4 +1,5 @@
-// Moves a workload to another node with its data. The target often has a stale volume from an earlier move.
+// Moves a workload and its data to another node. That node often still has an outdated copy of the volume from
+// an earlier move.
 import { cutSsh, killNode, killSwarmdeck, type NodeTarget } from '../failures.ts'
 import { MANAGER, NODES } from '../lab.ts'
 import type { Random } from '../random.ts'

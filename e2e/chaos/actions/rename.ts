@@ -16,7 +16,7 @@ export const rename = (): Action => ({
         const after = await backupsOfDataInUse(swarmdeck)
         return before
           .filter((path) => !after.includes(path))
-          .map((path) => `${path} no longer belongs to its data`)
+          .map((path) => `${path} is no longer listed under the volume or database that it backs up`)
       },
     }
   },

@@ -1,5 +1,5 @@
-// Runs one of two backup rules, creating it on first use. `nightly` refers to a volume by name, so Swarmdeck
-// must update that rule when the data moves.
+// Runs the backup rule `nightly` or `hourly`, and creates the rule first if necessary. `nightly` refers to a
+// volume by name, so Swarmdeck must update that rule when the data moves to another volume.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
 import type { Random } from '../random.ts'

@@ -3,7 +3,7 @@ import { expect, test } from '../../fixtures/cluster.ts'
 
 test(
   'a branch gets a preview under its app, and the webhook shows its last delivery',
-  // Only the browser host receives webhooks.
+  // This test runs only in a browser, because the desktop app does not receive webhooks.
   { tag: ['@core', '@browser'] },
   async ({ demo: screen }) => {
     const { page } = screen

@@ -1,6 +1,6 @@
 import { expect, test } from '../../fixtures/cluster.ts'
 
-test('a stack links to its site, and the checks can be turned off', async ({ demo }) => {
+test('a stack links to its website, and site checks can be turned off', async ({ demo }) => {
   const addresses = demo.main.getByRole('list', { name: 'Addresses' })
   await demo.goTo('stacks/shop')
   await expect(addresses.getByRole('link')).toHaveAttribute('href', 'https://shop.example')

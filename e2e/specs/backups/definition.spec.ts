@@ -1,7 +1,7 @@
-// Saving and testing a cluster definition, on the demo swarm.
+// Backs up the demo swarm's cluster definition, and checks whether the backup is complete.
 import { expect, test } from '../../fixtures/cluster.ts'
 
-test('a test says whether a backup is complete, and what is missing', async ({ demo }) => {
+test('testing a backup reports whether it is complete and what is missing', async ({ demo }) => {
   const { dialog, page } = demo
   await demo.goTo('storage/+backups')
   const definitions = demo.main.getByRole('table', { name: 'Cluster definitions' })

@@ -11,7 +11,7 @@ import { Cluster } from '../../pages/cluster.ts'
 const PASSPHRASE = 'correct horse battery staple'
 const SECRET = 'first line\nsecond line'
 const MAX_CLICKS = 6
-/** Deriving keys is slow when other tests keep the processors busy. */
+/** Deriving the encryption key from the passphrase is slow when other tests keep the CPU busy. */
 const slow = { timeout: 240_000 }
 
 const deployScript = `printf old | docker secret create api_key -

@@ -18,7 +18,7 @@ test(
   async ({ swarmdeck, machines, cli }) => {
     test.setTimeout(500_000)
     trustHosts(swarmdeck, machines, 'node1', 'node2', 'node3', 'node4')
-    // Take node4 out of the swarm, so that it is free for the restore.
+    // Remove node4 from the swarm, so that the backup can be restored on it later.
     await cli('node4', 'swarm', 'leave')
     await expect
       .poll(() => cli('node1', 'node', 'ls', '--format', '{{.Hostname}} {{.Status}}'), longTimeout)
@@ -66,7 +66,7 @@ test(
     await screen.page.evaluate((hash_) => (location.hash = hash_), `/c/${id}/overview`)
     const problem = new SwarmProblem(screen.page)
     await expect(problem.title).toHaveText(/quorum/, longTimeout)
-    // The page first waits for the unreachable managers to time out.
+    // The managers are listed only after the attempts to connect to them have timed out.
     await expect(problem.main.getByText('node2').filter({ visible: true }).first()).toBeVisible(longTimeout)
     await problem.button('Force a new cluster…').click({ timeout: 60_000 })
     await page.dialog.typedName.fill('node1')

@@ -5,7 +5,7 @@ import { trustHosts } from '../../fixtures/connect.ts'
 import { Cluster } from '../../pages/cluster.ts'
 import { StackScreen } from '../../pages/stackScreen.ts'
 
-test('a finding is dismissed on the overview, then restored and fixed on the Cluster page', async ({
+test('a security warning is dismissed on the overview, then restored and fixed on the Cluster page', async ({
   demo,
 }) => {
   const panel = demo.page.getByRole('region', { name: 'Exposure' })
@@ -28,7 +28,7 @@ test('a finding is dismissed on the overview, then restored and fixed on the Clu
   await expect(panel).not.toContainText('open to everyone')
 })
 
-test('a plan offers not to publish a database port', async ({ demo }) => {
+test('the deployment plan offers to remove a published database port', async ({ demo }) => {
   const stack = new StackScreen(demo)
   await demo.goTo('stacks/+new')
   await demo.button('Start with an empty file').click()

@@ -1,4 +1,4 @@
-// The demo swarm is for users without a swarm. It must never be mistaken for a real one.
+// The demo swarm lets users try Swarmdeck without servers. It must never be mistaken for a real swarm.
 import { expect, test } from '../../fixtures/connect.ts'
 
 test('the first start offers a clearly labeled demo swarm', { tag: '@core' }, async ({ show }) => {
@@ -13,7 +13,8 @@ test('the first start offers a clearly labeled demo swarm', { tag: '@core' }, as
   ).toHaveCount(1)
   await expect(page).toHaveTitle(/\(demo\)/)
   await connection.header.getByRole('button', { name: /switch cluster/ }).click()
-  // The menu gets focus shortly after it appears, and covers the navigation until it is closed.
+  // Close the menu, because it covers the navigation. Send the key to a menu item, because the menu may not
+  // have focus yet.
   await page.getByRole('menuitem', { name: /Demo/ }).press('Escape')
   await expect(page.getByRole('menu')).toBeHidden()
 

@@ -1,10 +1,10 @@
-// The browser host stops while a page is open.
+// Tests what an open page does when Swarmdeck's web server stops.
 import { createServer } from 'node:net'
 import { expect, screenOf, test } from '../../fixtures/connect.ts'
 import { startBrowserHost } from '../../fixtures/host.ts'
 
 test(
-  'the page reports a killed host, and reconnects only if the token is unchanged',
+  'the page reports that the server was killed, and reconnects only if the access token is unchanged',
   { tag: '@browser' },
   async ({ page, folders }) => {
     test.setTimeout(240_000)

@@ -56,7 +56,7 @@ test('a read-only connection disables actions on every page until changes are al
     .toBe(2)
 })
 
-/** The button stays visible but disabled, and screen readers get the reason. */
+/** Asserts that the button is disabled, and that its accessible description gives the reason. */
 async function expectDisabled(button: Locator): Promise<void> {
   await expect(button).toHaveAttribute('aria-disabled', 'true')
   await expect(button).toHaveAccessibleDescription(readOnlyReason)

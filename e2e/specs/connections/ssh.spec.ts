@@ -14,7 +14,7 @@ import { AddressDialog } from '../../pages/addressDialog.ts'
 import { HostKeyDialog } from '../../pages/hostKeyDialog.ts'
 
 test(
-  'verifies the host key of a jump host, then that of the manager',
+  "verifies the jump host's key first, and then the manager's key",
   { tag: '@lab' },
   async ({ show, lab, swarmdeck }) => {
     const { page, welcome, connection } = await show()
@@ -114,7 +114,7 @@ test(
       ).toEqual([])
     }
 
-    // Without a keychain, the passphrase does not survive the restart.
+    // There is no system keychain to store the passphrase, so it must be entered again after the restart.
     await show()
     await welcome.openCluster('prod')
     await connection.enterSecret('passphrase', 'open sesame')

@@ -12,7 +12,7 @@ test(
     const sidebar = page.getByRole('navigation', { name: 'Cluster pages' })
     const caFile = join(folders.home, 'certificates', 'ca.pem')
     const savedFile = join(folders.home, 'map.svg')
-    // Playwright cannot operate native dialogs, so they are answered in the main process.
+    // Playwright cannot operate native dialogs, so the test stubs them in the main process.
     await app.evaluate(
       ({ dialog, session }, paths) => {
         dialog.showOpenDialog = () => Promise.resolve({ canceled: false, filePaths: [paths.caFile] })

@@ -47,7 +47,7 @@ test(
     const screen = await new Cluster(swarmdeck, id).open('storage/+backups')
     const app = await desktop.launch()
     const native = await NativeUi.attach(app)
-    // Electron numbers its sleep blockers from 0.
+    // Electron assigns power save blocker IDs starting at 0, so the app's first blocker has ID 0.
     const preventsSleep = () => app.evaluate(({ powerSaveBlocker }) => powerSaveBlocker.isStarted(0))
     expect(await preventsSleep()).toBe(false)
 
@@ -74,7 +74,7 @@ test(
     const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((each) =>
       each.isFile(),
     )
-    // No partial backup remains, only the destination's marker file.
+    // The partial backup has been deleted. Only the file that marks the folder as a backup destination remains.
     expect(files.map(({ name }) => name)).toEqual(['.swarmdeck'])
   },
 )

@@ -26,7 +26,10 @@ interface Fixtures {
   bus: { env: Record<string, string>; start(program: string, ...args: string[]): ChildProcess }
   /** Writes a small Electron app and returns its folder. */
   writeApp: (manifest: object, source: string) => string
-  /** Creates an app with extra package.json fields. It uses the real keyring, which Playwright normally disables. */
+  /**
+   * Creates a variant of the app with extra package.json fields. This variant uses the system keyring, which
+   * Playwright normally disables.
+   */
   customApp: (manifest?: object) => DesktopApp
 }
 
@@ -37,7 +40,7 @@ const test = base.extend<Fixtures>({
       const server = createServer(listener).listen(0, '127.0.0.1')
       stops.push(() => server.close().closeAllConnections())
       await once(server, 'listening')
-      // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- a TCP server
+      // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- TCP servers return an AddressInfo
       return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
     })
     for (const each of stops) each()
@@ -100,7 +103,7 @@ const hasName = (bus: Fixtures['bus'], name: string) => async () => {
   return (await text(bus.start('dbus-send', '--session', '--print-reply', ...call).stdout!)).includes('true')
 }
 
-test('secrets are saved only with a keyring, under the entry of the first release', async ({
+test('saving secrets requires a keyring, and uses the same keyring entry as the first release', async ({
   customApp,
   cluster,
   bus,
@@ -152,7 +155,7 @@ test('secrets are saved only with a keyring, under the entry of the first releas
   await expect.poll(() => received).toEqual(['/secret-hook'])
 })
 
-test('an alert sets the badge and notifies, and a click opens its cluster', async ({
+test('an alert sets the app badge and shows a notification that opens the cluster when clicked', async ({
   desktop,
   cluster,
   docker,
@@ -172,7 +175,7 @@ test('an alert sets the badge and notifies, and a click opens its cluster', asyn
   const app = await desktop.launch({ env: bus.env })
   const { page, main } = await cluster.open('nodes')
   await expect(main).toContainText('node3')
-  // The test desktop has no dock that could show the badge.
+  // The test desktop has no dock to show the badge, so record the badge count in an environment variable.
   await app.evaluate(({ app: electronApp }) => {
     electronApp.setBadgeCount = (count) => Boolean((process.env.BADGE = String(count)))
   })
@@ -197,7 +200,10 @@ test('an alert sets the badge and notifies, and a click opens its cluster', asyn
   })
 })
 
-test('start at login writes an autostart entry that starts hidden', async ({ desktop, folders }) => {
+test('"start at login" writes an autostart entry that launches the app hidden', async ({
+  desktop,
+  folders,
+}) => {
   const entry = join(folders.home, '.config', 'autostart', 'swarmdeck.desktop')
   const toggle = (await desktop.open('/settings')).getByLabel('Start at login')
   await toggle.click()
@@ -215,7 +221,7 @@ test('start at login writes an autostart entry that starts hidden', async ({ des
   await expect.poll(minimized).toEqual([true])
 })
 
-test('"Check for Updates" compares with the release page', async ({ customApp, serve }) => {
+test('"Check for Updates" compares the app version with the latest release', async ({ customApp, serve }) => {
   let latest: string | null = null
   const origin = await serve((_request, response) => {
     response.writeHead(latest === null ? 404 : 302, { location: `/releases/tag/${latest}` }).end()
@@ -234,7 +240,7 @@ test('"Check for Updates" compares with the release page', async ({ customApp, s
   await expect.poll(() => release.openedExternally()).toEqual([`${origin}/releases`])
 })
 
-test('fetch over Chromium’s network stack behaves like Node’s', async ({
+test('fetch behaves the same with Chromium’s network stack as in Node.js', async ({
   desktop,
   folders,
   serve,
@@ -260,7 +266,7 @@ test('fetch over Chromium’s network stack behaves like Node’s', async ({
   })
   const closed = createServer().listen(0, '127.0.0.1')
   await once(closed, 'listening')
-  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- a TCP server
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- TCP servers return an AddressInfo
   const refusing = `http://127.0.0.1:${(closed.address() as AddressInfo).port}`
   closed.close()
 

@@ -1,11 +1,11 @@
-// The window's security boundary and its menu. Starting Electron is the expensive part, so each test checks several things.
+// Tests the window's sandbox and its menu. Starting Electron is slow, so each test checks several things.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from '../../fixtures/cluster.ts'
 import { NativeUi } from '../../pages/nativeUi.ts'
 
 test(
-  'the page is confined, and a fresh start sends no request',
+  'the page is sandboxed, and the first launch makes no network requests',
   { tag: '@core' },
   async ({ desktop, folders }) => {
     const netLog = join(folders.home, 'net.json')
@@ -17,7 +17,8 @@ test(
       const pid = await app.evaluate(({ webContents }) =>
         webContents.getAllWebContents()[0]?.getOSProcessId(),
       )
-      // `Seccomp: 2` means filter mode. A second number after `NSpid` means a nested PID namespace.
+      // Check that the process is sandboxed. `Seccomp: 2` means that system calls are filtered. A second number
+      // after `NSpid` means that the process has its own PID namespace.
       if (process.platform === 'linux') {
         expect(readFileSync(`/proc/${pid}/status`, 'utf8')).toMatch(/^NSpid:\s+\d+\s+\d+[^]*^Seccomp:\s+2$/m)
       }
@@ -77,65 +78,69 @@ test(
   },
 )
 
-test('the menu, more windows, and a crashed page', { tag: '@core' }, async ({ desktop, cluster }) => {
-  const { page, dialog, main } = await cluster.open('alerts')
-  const app = await desktop.launch()
-  const native = await NativeUi.attach(app)
+test(
+  'handles menu commands, additional windows and a crashed page',
+  { tag: '@core' },
+  async ({ desktop, cluster }) => {
+    const { page, dialog, main } = await cluster.open('alerts')
+    const app = await desktop.launch()
+    const native = await NativeUi.attach(app)
 
-  await test.step('a command channel needs consent outside the page', async () => {
-    await main.getByRole('button', { name: 'Add…' }).click()
-    await dialog.getByText('Command', { exact: true }).click()
-    await dialog.getByRole('textbox', { name: 'Name' }).fill('On call')
-    await dialog.getByRole('textbox', { name: 'Command' }).fill('echo s3cret')
-    await dialog.getByRole('button', { name: 'Add', exact: true }).click()
-    expect(await native.answer('Cancel')).toContain('echo s3cret')
-    await expect(dialog.getByRole('alert')).toBeVisible()
-    await dialog.getByRole('button', { name: 'Add', exact: true }).click()
-    await native.answer('Allow')
-    await expect(main.getByRole('list', { name: 'Channels' }).getByRole('listitem')).toHaveCount(1)
-  })
-
-  await test.step('menu commands reach the page', async () => {
-    await native.clickMenuItem('Settings…')
-    await expect(page).toHaveURL(/#\/settings$/)
-    await native.clickMenuItem('Back')
-    await expect(page).toHaveURL(/\/alerts$/)
-  })
-
-  await test.step('diagnostics name the versions, but no cluster and no secret', async () => {
-    expect(await native.menuLabels('Help')).not.toContain('Check for Updates…')
-    await native.clickMenuItem('Copy Diagnostics')
-    await native.answer('OK')
-    const text = await app.evaluate(({ clipboard }) => clipboard.readText())
-    expect(text).toMatch(/Runtime: Electron \d+[^]*info connected$/m)
-    expect(text).not.toMatch(/s3cret|docker\.sock|\blab\b/)
-  })
-
-  await test.step('a second start with --demo shows the demo in the running app', async () => {
-    expect(await desktop.launchSecondInstance({ args: ['--demo'] })).toBe(0)
-    await expect(page).toHaveTitle(/^Overview · Demo swarm/)
-  })
-
-  await test.step('a second window works on its own', async () => {
-    const opened = app.waitForEvent('window')
-    await native.clickMenuItem('New Window')
-    await expect((await opened).getByRole('main')).toContainText('Demo swarm')
-    await native.clickMenuItem('Close Window')
-    await expect.poll(() => native.windowCount()).toBe(1)
-  })
-
-  await test.step('a crash is logged, and the page can be reloaded', async () => {
-    await app.evaluate(({ webContents }) => {
-      process.kill(webContents.getAllWebContents()[0]!.getOSProcessId(), 'SIGKILL')
+    await test.step('a command channel needs consent outside the page', async () => {
+      await main.getByRole('button', { name: 'Add…' }).click()
+      await dialog.getByText('Command', { exact: true }).click()
+      await dialog.getByRole('textbox', { name: 'Name' }).fill('On call')
+      await dialog.getByRole('textbox', { name: 'Command' }).fill('echo s3cret')
+      await dialog.getByRole('button', { name: 'Add', exact: true }).click()
+      expect(await native.answer('Cancel')).toContain('echo s3cret')
+      await expect(dialog.getByRole('alert')).toBeVisible()
+      await dialog.getByRole('button', { name: 'Add', exact: true }).click()
+      await native.answer('Allow')
+      await expect(main.getByRole('list', { name: 'Channels' }).getByRole('listitem')).toHaveCount(1)
     })
-    expect(await native.answer('Reload')).toContain('This window crashed')
-    expect(desktop.log()).toContain('The page crashed')
-    // Playwright cannot use a page again after it has crashed.
-    const text = () =>
-      app.evaluate(({ webContents }) => {
-        const [contents] = webContents.getAllWebContents()
-        return contents?.isCrashed() === false ? contents.executeJavaScript('document.body.innerText') : ''
+
+    await test.step('menu commands reach the page', async () => {
+      await native.clickMenuItem('Settings…')
+      await expect(page).toHaveURL(/#\/settings$/)
+      await native.clickMenuItem('Back')
+      await expect(page).toHaveURL(/\/alerts$/)
+    })
+
+    await test.step('diagnostics name the versions, but no cluster and no secret', async () => {
+      expect(await native.menuLabels('Help')).not.toContain('Check for Updates…')
+      await native.clickMenuItem('Copy Diagnostics')
+      await native.answer('OK')
+      const text = await app.evaluate(({ clipboard }) => clipboard.readText())
+      expect(text).toMatch(/Runtime: Electron \d+[^]*info connected$/m)
+      expect(text).not.toMatch(/s3cret|docker\.sock|\blab\b/)
+    })
+
+    await test.step('a second start with --demo shows the demo in the running app', async () => {
+      expect(await desktop.launchSecondInstance({ args: ['--demo'] })).toBe(0)
+      await expect(page).toHaveTitle(/^Overview · Demo swarm/)
+    })
+
+    await test.step('a second window works on its own', async () => {
+      const opened = app.waitForEvent('window')
+      await native.clickMenuItem('New Window')
+      await expect((await opened).getByRole('main')).toContainText('Demo swarm')
+      await native.clickMenuItem('Close Window')
+      await expect.poll(() => native.windowCount()).toBe(1)
+    })
+
+    await test.step('a crash is logged, and the page can be reloaded', async () => {
+      await app.evaluate(({ webContents }) => {
+        process.kill(webContents.getAllWebContents()[0]!.getOSProcessId(), 'SIGKILL')
       })
-    await expect.poll(text).toContain('Connected')
-  })
-})
+      expect(await native.answer('Reload')).toContain('This window crashed')
+      expect(desktop.log()).toContain('The page crashed')
+      // Playwright cannot access a page that has crashed before, so read its text through the main process.
+      const text = () =>
+        app.evaluate(({ webContents }) => {
+          const [contents] = webContents.getAllWebContents()
+          return contents?.isCrashed() === false ? contents.executeJavaScript('document.body.innerText') : ''
+        })
+      await expect.poll(text).toContain('Connected')
+    })
+  },
+)

@@ -6,10 +6,10 @@ import { type DownloadedLine, Logs } from '../../pages/logs.ts'
 test.use({ acceptDownloads: true })
 
 const chatty = 'registry.lab:5000/chatty:1.0'
-/** The node may have to pull the image first. */
+/** The timeout is long because the node may have to pull the image first. */
 const pullTimeout = { timeout: 60_000 }
 
-/** Creates a service that writes 20 lines to stdout, one to stderr, and two seconds later 5 more to stdout. */
+/** Creates a service that logs 20 lines to stdout and one to stderr. After two seconds, it logs 5 more lines. */
 async function createLoggingService(docker: Docker): Promise<void> {
   const script =
     'for i in $(seq 20); do echo "line $i"; done; echo "something went wrong" >&2; sleep 2; ' +
@@ -18,7 +18,7 @@ async function createLoggingService(docker: Docker): Promise<void> {
   await docker('node1', 'service', 'create', ...quiet, '--name', 'teller', chatty, 'sh', '-c', script)
 }
 
-/** The line numbers that one task of `chatty` printed. */
+/** The `chatty` image prints numbered lines. Returns the numbers that the given task printed. */
 const numbersOf = (lines: readonly DownloadedLine[], task: string): number[] =>
   lines.filter((line) => line.task === task).map((line) => Number(/^line (\d+) from /.exec(line.text)?.[1]))
 

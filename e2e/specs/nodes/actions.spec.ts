@@ -27,7 +27,7 @@ test('previews which tasks a drain moves, drains the node, and activates it agai
 
   await screen.button('Activate').click()
   await dialog.button('Activate node2').click()
-  // Swarm does not move tasks back, so a rebalance is offered outside the dialog.
+  // Swarm does not move tasks back to a reactivated node, so Swarmdeck offers to rebalance the service.
   await expect(screen.page.getByRole('button', { name: 'Rebalance web…' })).toBeVisible()
   await expect(dialog.root).toBeHidden()
   await screen.operations.expectDone('Activating node2')
@@ -50,7 +50,10 @@ test('several nodes are drained at once', { tag: '@core' }, async ({ cluster, do
   expect(listed.map((node) => node.Availability)).toEqual(['Active', 'Drain', 'Drain'])
 })
 
-test('labels are added, changed and removed, and undone from the tray', async ({ cluster, docker }) => {
+test('labels can be added, changed and removed, and the edit can be undone in the operations tray', async ({
+  cluster,
+  docker,
+}) => {
   await docker('node1', 'node', 'update', '--label-add', 'zone=a', '--label-add', 'old=1', 'node2')
   await docker.run('fast', web, '--constraint', 'node.labels.disk==ssd')
   const { ID } = await docker.inspect('node', 'node2')
@@ -83,7 +86,7 @@ test('labels are added, changed and removed, and undone from the tray', async ({
   await expect
     .poll(async () => (await docker.inspect('node', 'node2')).Spec.Labels)
     .toEqual({ zone: 'a', old: '1' })
-  // The Docker command shown in the dialog has the same effect.
+  // Running the Docker command from the dialog must produce the same labels.
   await docker('node1', ...command.split(' ').slice(1))
   expect((await docker.inspect('node', 'node2')).Spec.Labels).toEqual({ zone: 'b', disk: 'ssd' })
 })

@@ -20,7 +20,8 @@ test(
     const screen = await new Cluster(swarmdeck, id).open('nodes')
     const nodes = screen.table('Nodes')
     const dialog = new ActionDialog(screen.page)
-    // Reading the metrics opens the node connections, so their status is already known.
+    // Swarmdeck has already connected to the nodes to read their metrics, so the table shows each connection's
+    // status.
     await expect(nodes.row('node1').getByText('Ready')).toHaveCount(2)
     await expect(nodes.row('node2').getByText('Ready')).toHaveCount(2)
     await expect(nodes.row('node3').getByText('New key')).toBeVisible()
@@ -49,7 +50,7 @@ test(
     const kernel = (await machines.exec('node3', 'uname', '-r')).trim()
     await expect(screen.region('Machine').getByText(kernel)).toBeVisible()
 
-    // The address of node2 is rejected, because a custom route must lead to the node that is being configured.
+    // Enter the address of node2 as the SSH address of node3. Swarmdeck must detect that it is the wrong node.
     await node.connection.getByRole('button', { name: 'Set custom route…' }).click()
     const routeDialog = screen.page.getByRole('dialog', { name: 'Custom route to node3' })
     await routeDialog.getByLabel('Host', { exact: true }).first().fill(machines.address('node2'))

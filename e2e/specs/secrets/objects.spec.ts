@@ -35,7 +35,7 @@ test('creates a secret, protects it while in use, rotates it at the same path, a
   await dialog.field('Value').fill('second value')
   await dialog.field('Old versions to keep').fill('0')
   await expect(dialog.consequences).toContainText(['db_pw_v2', /web.*db_pw_v2/, 'db_pw'])
-  // Removing the old version is irreversible, so the name must be typed.
+  // Rotation permanently removes the old secret, so the user must confirm by typing its name.
   await dialog.typedName.fill('db_pw')
   await dialog.confirm('Rotate db_pw')
   await screen.operations.expectDone('Rotating db_pw')

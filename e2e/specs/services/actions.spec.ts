@@ -7,7 +7,7 @@ const web = (tag: string) => `registry.lab:5000/web:${tag}`
 const longTimeout = { timeout: 90_000 }
 
 test(
-  'scaling shows a preview, the Docker command, and progress until it converges',
+  'scaling shows a preview and the Docker command, then shows progress until the service converges',
   { tag: '@core' },
   async ({ cluster, docker }) => {
     await docker.run('web', web('1.0'), '--replicas', '1')
@@ -20,7 +20,7 @@ test(
     await field.fill('3')
     await expect(dialog.title).toHaveText(/web.*1.*3/)
     await expect(dialog.consequences).toContainText([/2 .*tasks/, '3 nodes'])
-    // The preview must not move the field while the user types.
+    // The input field must stay in place when the preview appears, because the user may still be typing.
     expect(await field.boundingBox()).toEqual(position)
     await expect(dialog.commands).toHaveText(['docker service scale web=3'])
     await dialog.confirm('Scale web to 3')

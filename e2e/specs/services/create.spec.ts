@@ -126,23 +126,27 @@ test('an invalid name, image or port is flagged at its field, and nothing is cre
   expect((await docker.list('service', 'ls')).map((each) => each.Name)).toEqual(['taken'])
 })
 
-test('creates a global service, and undoes that', { tag: '@core' }, async ({ cluster, docker }) => {
-  const screen = await cluster.open('services')
-  await screen.button('Create').first().click()
-  const form = new CreateService(screen.page)
-  await form.name.fill('everywhere')
-  await form.image.fill(web)
-  await form.form.getByText('One on every node', { exact: true }).click()
-  await expect(form.consequences).toContainText('3 tasks')
-  await form.submit('Create everywhere').click()
-  await screen.operations.expectDone('Creating everywhere')
-  expect((await docker.inspect('service', 'everywhere')).Spec.Mode).toEqual({ Global: {} })
-  await screen.operations.expand()
-  await screen.operations.undo('Creating everywhere').click()
-  await screen.dialog.getByRole('textbox').fill('everywhere')
-  await screen.dialog.getByRole('button', { name: 'Remove everywhere' }).click()
-  await expect.poll(() => docker.list('service', 'ls')).toEqual([])
-})
+test(
+  'creates a global service, and removes it again with Undo',
+  { tag: '@core' },
+  async ({ cluster, docker }) => {
+    const screen = await cluster.open('services')
+    await screen.button('Create').first().click()
+    const form = new CreateService(screen.page)
+    await form.name.fill('everywhere')
+    await form.image.fill(web)
+    await form.form.getByText('One on every node', { exact: true }).click()
+    await expect(form.consequences).toContainText('3 tasks')
+    await form.submit('Create everywhere').click()
+    await screen.operations.expectDone('Creating everywhere')
+    expect((await docker.inspect('service', 'everywhere')).Spec.Mode).toEqual({ Global: {} })
+    await screen.operations.expand()
+    await screen.operations.undo('Creating everywhere').click()
+    await screen.dialog.getByRole('textbox').fill('everywhere')
+    await screen.dialog.getByRole('button', { name: 'Remove everywhere' }).click()
+    await expect.poll(() => docker.list('service', 'ls')).toEqual([])
+  },
+)
 
 /** Removes the irrelevant defaults that the Docker CLI adds. */
 function withoutCliDefaults(spec: object): unknown {

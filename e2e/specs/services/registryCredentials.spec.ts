@@ -1,4 +1,5 @@
-// Saved registry credentials are verified by the cluster, passed to services, and kept across updates.
+// Tests that saved registry credentials are verified by Docker, passed to services, and still work after a
+// service update.
 import { startPrivateRegistry } from '../../fixtures/privateRegistry.ts'
 import { expect, test } from '../../fixtures/cluster.ts'
 import { ActionDialog } from '../../pages/actionDialog.ts'
@@ -48,7 +49,8 @@ test(
         ).length
       await expect.poll(() => running('web:2.0'), longTimeout).toBe(3)
 
-      // Docker keeps the service's credentials. node2 and node3 are not logged in themselves.
+      // node2 and node3 never ran `docker login`. They can pull the image only because Docker stored the
+      // credentials with the service.
       await screen.button('Change image').click()
       await update.field('Image').fill(image('1.0'))
       await update.root.getByRole('button', { name: /^Update priv/ }).click()

@@ -1,4 +1,4 @@
-// Filtering and sorting tables. The view is stored in the URL.
+// Tests filtering and sorting in tables. The filters and the sort order are stored in the URL.
 import { expect, test } from '../../fixtures/cluster.ts'
 
 const web = 'registry.lab:5000/web:1.0'

@@ -1,5 +1,5 @@
-// Setup lists each server's problems with a fix, and applies the selected fixes before the server joins.
-// With autolock, it shows the unlock key before continuing.
+// The setup wizard lists each server's problems and offers fixes. It applies the selected fixes before the
+// server joins the swarm. If autolock is on, the wizard shows the unlock key before it continues.
 import { expect, test } from '../../fixtures/machines.ts'
 import { SetupPages } from '../../pages/setupPages.ts'
 

@@ -1,4 +1,4 @@
-// Sets up a swarm on new servers. This takes few clicks, because the wizard detects and fixes as much as it can.
+// Sets up a swarm on new servers. The tests also count clicks, because the wizard should need very little input.
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Page } from '@playwright/test'
@@ -6,7 +6,7 @@ import { trustHosts } from '../../fixtures/connect.ts'
 import { expect, test } from '../../fixtures/machines.ts'
 import { SetupPages } from '../../pages/setupPages.ts'
 
-/** The lab has no Docker Hub. */
+/** The test servers cannot reach Docker Hub, so the image comes from their local registry. */
 const testImage = 'registry.lab:5000/web:1.0'
 
 /** Starts counting clicks, and returns a function that reads the count. */

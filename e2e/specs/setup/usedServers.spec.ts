@@ -45,7 +45,7 @@ test(
     await expect(main).not.toContainText('swarmdeck-verify')
     expect(await cli('node1', 'network', 'inspect', 'ingress')).toContain('10.200.0.0/24')
 
-    // A stack can still request the bridge's subnet.
+    // Setup avoided the subnet of the existing bridge network, but a stack file can still request that subnet.
     await page.getByRole('link', { name: 'New stack' }).click()
     await page.getByRole('button', { name: 'Start with an empty file' }).click()
     await page.getByLabel('Stack name').fill('shop')

@@ -109,7 +109,7 @@ test(
     ])
       await expect(adapted(text)).toHaveCount(1)
 
-    // Build each image from its entry in the panel. The build arguments come from the file.
+    // Build the images one by one in the UI. Their build arguments must be taken from the Compose file.
     for (const [name, args] of [
       ['web', 'WORD=adapted'],
       ['api', ''],

@@ -62,7 +62,7 @@ test('writes, fixes, deploys, updates and rolls back a stack, then removes it wi
   await stack.write(file('1.0', withCache))
   await stack.expectValid()
 
-  // Planning creates nothing.
+  // Showing the deployment plan must not create anything in the swarm.
   await stack.plan()
   await expect(stack.summary).toContainText(/2 services.*3 tasks/)
   await expect(stack.item('web')).toBeVisible()
@@ -88,7 +88,7 @@ test('writes, fixes, deploys, updates and rolls back a stack, then removes it wi
   await expect(stack.outcome).toHaveAttribute('data-state', 'converged', longTimeout)
   expect((await docker.inspect('service', 'shop_web')).Spec.Mode.Replicated.Replicas).toBe(3)
 
-  // The next plan reports manual changes.
+  // Scale the service outside Swarmdeck. The next deployment plan must report this as a manual change.
   await docker('node1', 'service', 'scale', '--detach', 'shop_web=1')
   await screen.goTo('stacks/shop')
   await screen.main.getByRole('link', { name: 'Redeploy' }).click()
@@ -130,7 +130,7 @@ test('writes, fixes, deploys, updates and rolls back a stack, then removes it wi
   await expect(stack.outcome).toHaveAttribute('data-state', 'converged', longTimeout)
   expect((await docker.list('service', 'ls')).map(({ Name }) => Name)).toEqual(['shop_web'])
 
-  // A volume is removed only if it is selected.
+  // Removing a stack deletes a volume only if the user selects that volume.
   expect(await docker('node1', 'volume', 'ls', '-q')).toContain('shop_data')
   await screen.goTo('stacks/shop')
   await screen.button('Remove…').click()
@@ -171,7 +171,7 @@ test('the editor suggests names from the swarm and compares the files with the r
   const screen = await cluster.open('stacks/+new')
   const stack = new StackScreen(screen)
 
-  // Accepting a suggested network also declares it as external.
+  // When the user picks an existing network from the suggestions, the editor also declares it as external.
   await screen.button('Start with an empty file').click()
   await stack.name.fill('wiki')
   await stack.write(`${file('1.0').replace('replicas: 2', 'replicas: 1')}    networks:\n      - `)

@@ -1,4 +1,5 @@
-// Moving a service with its data, from the service's page, the palette and a drain's preview.
+// Tests moving a service with its data. A move can be started from the service's page, from the command
+// palette, or from the dialog for draining a node.
 import { trustHosts } from '../../fixtures/connect.ts'
 import { expect, test } from '../../fixtures/machines.ts'
 import { ActionDialog } from '../../pages/actionDialog.ts'

@@ -1,4 +1,4 @@
-// Testing a share on every node, creating its volume, and migrating a volume with its data.
+// Covers testing an NFS share on every node, creating a volume for the share, and migrating a volume's data.
 import { trustHosts } from '../../fixtures/connect.ts'
 import { expect, test } from '../../fixtures/machines.ts'
 import { ActionDialog } from '../../pages/actionDialog.ts'
@@ -22,7 +22,7 @@ test(
     await screen.page.getByRole('textbox', { name: 'Export' }).fill('/srv/site')
     await screen.page.getByRole('textbox', { name: 'Image for the test' }).fill(web)
     await screen.button('Test on every node').click()
-    // The lab's kernel has no NFS support. Each row shows that cause and Docker's error.
+    // The test nodes have no NFS support, so the mount fails. Each row explains this and shows Docker's error.
     const lines = screen.page.getByRole('table', { name: 'Test on each node' })
     for (const node of ['node1', 'node2', 'node3']) {
       await expect(lines.getByRole('row', { name: node })).toContainText('NFS client', longTimeout)
