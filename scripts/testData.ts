@@ -1,5 +1,5 @@
 // `npm run test:data`: runs the tests tagged `data` on a real swarm. Each action that can destroy data has such
-// a test. This check is required, so a skipped test counts as a failure.
+// a test. This check is required, so it fails if no test swarm can be started.
 //   npm run test:data -- restore     only files whose path contains this
 //   npm run test:data -- --labs 1    how many files run at a time
 import { parseArgs } from 'node:util'
