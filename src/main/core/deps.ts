@@ -1,15 +1,18 @@
-// The dependencies that a host provides. The desktop shell and the browser host each implement them.
+// The platform-specific dependencies of the app. The desktop app and the browser mode each provide their own.
 
 /** Encrypts secrets so that only this OS account can decrypt them. `persistent` is false if encryption is unavailable. */
 export interface SecretStore {
   readonly persistent: boolean
-  /** Explains to the user why secrets are not saved. Null if they are. */
+  /** Explains to the user why secrets cannot be saved. Null if `persistent` is true. */
   readonly reason: string | null
   /** Where the encryption key is stored (default: `keychain`). Changing this does not delete existing secrets. */
   readonly sealer?: 'keychain' | 'keyFile'
   seal(secret: string): Promise<Uint8Array>
   open(sealed: Uint8Array): Promise<string>
-  /** Whether the value was encrypted with a publicly known key. Omitted by stores that never used such a key. */
+  /**
+   * Whether the value was encrypted with a publicly known key and is therefore not protected. A store that
+   * has never used such a key does not need this method.
+   */
   isWeak?(sealed: Uint8Array): boolean
 }
 
@@ -41,7 +44,7 @@ export interface AppDeps {
   /** The OS user name, for the audit log. */
   readonly user: string
   readonly secrets: SecretStore
-  /** Replaces `secrets` once the keychain responds. */
+  /** Resolves when a slow OS keychain becomes available. The resulting store then replaces `secrets`. */
   readonly lateSecrets?: Promise<SecretStore>
   readonly log: Log
   /** Sends webhook and registry requests through the system proxy. Default: Node's `fetch`. */
@@ -58,19 +61,22 @@ export interface AppDeps {
   /** Whether to record metrics for saved clusters that nobody is viewing. Default: false. */
   readonly worksInBackground?: boolean
   /**
-   * True for a single terminal command. The command may share its data folder with a running Swarmdeck, so it recovers no
-   * interrupted work and records no activity.
+   * True if the process runs one CLI command and exits. Another Swarmdeck process may be using the same data
+   * folder, so this process does not recover interrupted operations or record activity.
    */
   readonly isOneShot?: boolean
   /** Whether registry credentials are sent to the cluster. Default: true. */
   readonly sendsRegistryAuth?: boolean
-  /** The pause between background checks of mounted shares. Default: 30 seconds. */
+  /** The interval between background checks of mounted network shares. Default: 30 seconds. */
   readonly shareCheckIntervalMs?: number
-  /** Allows requests to the clusters' domains. Tests omit this, so that they never contact a real host. */
+  /**
+   * Enables HTTP checks of the domains that the clusters serve. Tests omit this to avoid contacting real
+   * hosts.
+   */
   readonly siteChecks?: {
-    /** Default: this computer's resolver. */
+    /** Resolves a hostname to an IP address. Default: this computer's DNS resolver. */
     readonly resolve?: (host: string) => Promise<{ readonly address: string }>
-    /** Default: one minute. */
+    /** The interval between checks. Default: one minute. */
     readonly intervalMs?: number
   }
 }

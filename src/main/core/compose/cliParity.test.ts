@@ -1,5 +1,5 @@
-// Checks that each sample file produces the same API requests that were recorded from each Docker CLI
-// release.
+// Checks that Swarmdeck sends the same API requests as the Docker CLI for each sample file. The expected
+// requests were recorded from several CLI releases.
 import { describe, expect, it } from 'vitest'
 import { corpusFiles, folders, golden, releases } from '../../../testing/compose/corpus/goldens.ts'
 import { corpusSource, outcomeOf } from '../../../testing/compose/corpus/corpusSource.ts'

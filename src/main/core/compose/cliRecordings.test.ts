@@ -1,5 +1,5 @@
-// Runs the installed Docker CLIs to verify that the recorded requests and the list of rejected files are
-// accurate.
+// Runs the installed Docker CLIs to verify two test fixtures: the recorded API requests, and the list of
+// files that the CLI rejects.
 import { describe, expect, it } from 'vitest'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -2,15 +2,15 @@
 // produces it, and the converter and the planner consume it.
 // Keys are spelled as `docker stack config` prints them. Durations are in nanoseconds and sizes are in
 // bytes.
-// Missing keys stay absent. Empty values are preserved, because the Docker CLI sends them. Examples are
-// `dns: []`, `logging: {}`, `limits: {}`, `update_config: {}` and `driver_opts: {}`.
+// Keys that the file omits are absent here too. Empty values such as `dns: []`, `logging: {}`, `limits: {}`,
+// `update_config: {}` and `driver_opts: {}` are preserved, because the Docker CLI sends them.
 
 export type Mapping = Readonly<Record<string, string>>
 /** Null marks a variable with no value in the file or the environment. It is sent to Docker as a bare `KEY`. */
 export type NullableMapping = Readonly<Record<string, string | null>>
 
 export interface ComposeFile {
-  /** The first file's version as written, such as `3.8`. Empty if not set. */
+  /** The `version` of the first Compose file, such as `3.8`. Empty if not set. */
   readonly version: string
   readonly services: readonly ComposeService[]
   readonly networks: Readonly<Record<string, ComposeNetwork>>
@@ -20,7 +20,10 @@ export interface ComposeFile {
   readonly read: ComposeInputs
 }
 
-/** Inputs other than the Compose files. Paths are normalized and relative to the project root. */
+/**
+ * The files and variables that the Compose files refer to. Paths are normalized and relative to the project
+ * root.
+ */
 export interface ComposeInputs {
   /**
    * The files that are used as secrets in any of the merged Compose files. A file stays in this set even if a
@@ -29,7 +32,6 @@ export interface ComposeInputs {
   readonly bySecrets: ReadonlySet<string>
   /** Files used by env_file and configs. */
   readonly byOthers: ReadonlySet<string>
-  /** Variables that the files refer to. */
   readonly variables: ReadonlySet<string>
 }
 
@@ -55,7 +57,10 @@ export interface ComposeVolume {
   readonly labels?: Mapping
 }
 
-/** A secret or config. `data` is the file content. A secret with `file` but no `data` keeps its deployed value. */
+/**
+ * A secret or config. `data` holds the contents of `file`. If a secret has `file` but no `data`, deploying
+ * keeps the value that is already in the swarm.
+ */
 export interface ComposeFileObject {
   readonly name?: string
   readonly file?: string
@@ -86,9 +91,12 @@ export interface ComposeService {
   readonly dns?: readonly string[]
   readonly dns_search?: readonly string[]
   readonly domainname?: string
-  /** Merged from env_file and environment. The latter takes precedence. */
+  /** The variables from `env_file` and `environment`. If both set a variable, `environment` wins. */
   readonly environment?: NullableMapping
-  /** `host:ip` entries. A list keeps its order, and a mapping is sorted by host. */
+  /**
+   * `host:ip` entries. They keep their order if the file uses a list, and are sorted by host if it uses a
+   * mapping.
+   */
   readonly extra_hosts?: readonly string[]
   readonly healthcheck?: ComposeHealthcheck
   readonly hostname?: string
@@ -193,7 +201,7 @@ export interface ComposeUpdateConfig {
 }
 
 export interface ComposeResources {
-  /** As written, such as `0.5`. */
+  /** The number of CPUs as written in the file, such as `0.5`. */
   readonly cpus?: string
   readonly memory?: number
   readonly pids?: number

@@ -22,7 +22,10 @@ export interface LoadRequest {
   readonly onlyCheck: boolean
 }
 
-/** Like `loadStack`. A request that is aborted while it is queued never starts. */
+/**
+ * Runs `loadStack`, in a worker thread if the files are large. `signal` can cancel only a request that is
+ * queued.
+ */
 export const loadInWorker = (source: StackSource, signal: AbortSignal): Promise<LoadResult> =>
   load({ source, onlyCheck: false }, signal)
 
@@ -64,7 +67,7 @@ async function sendRequest(worker: Worker, request: LoadRequest): Promise<LoadRe
   try {
     const response = new Promise<LoadResult>((resolve) => worker.once('message', resolve))
     worker.postMessage(request, [])
-    // Rejects if the worker fails.
+    // `exited` rejects if the worker throws or exits before it responds.
     return await Promise.race([response, exited])
   } finally {
     settled.abort()

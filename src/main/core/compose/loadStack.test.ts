@@ -80,7 +80,7 @@ describe('variables', () => {
     expect(codes(given)).toEqual(['warning compose.trailingSpace'])
   })
 
-  it('that are empty in a service use explicit values but ignore .env, as in the CLI', () => {
+  it('fill in empty environment values unless they come from .env, as in the CLI', () => {
     const { file: loaded } = loadStack(
       source(
         {
@@ -112,7 +112,7 @@ describe('variables', () => {
     expect(variables).toMatchObject([{ name: 'LOGIN', from: 'envFile', value: null }])
   })
 
-  it('that are invalid cause only a warning if a valid one follows, as the CLI accepts this', () => {
+  it('cause only a warning if an invalid reference is followed by a valid one, as in the CLI', () => {
     const given = (test: string) =>
       loadStack(source({ 's.yml': web(`    healthcheck: {test: "${test}"}\n`) }, { env: { A: 'x' } }))
     const { file, problems } = given('[ $? = 2 ] && echo ${U:?need}$A')
@@ -248,7 +248,7 @@ describe('referenced files', () => {
     expect(elsewhere.file?.services[0]?.volumes?.[0]?.source).toBe('/srv/shop/a')
   })
 
-  it('allows a kept secret’s file to be missing, but uses the file if it is provided', () => {
+  it('does not need the file of a secret that is already deployed, but uses the file if it is provided', () => {
     const files = { 'stack.yml': `${web('    secrets: [key]\n')}secrets:\n  key: {file: ./key.txt}\n` }
     const kept = loadStack(source(files, { kept: ['key.txt'] }))
     expect([kept.problems, kept.check.missingFiles]).toEqual([[], []])

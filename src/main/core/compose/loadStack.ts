@@ -25,14 +25,16 @@ export interface LoadResult {
 }
 
 /**
- * Parses, interpolates, validates and merges the files as `docker stack deploy` does. Invalid content does
- * not throw, and is returned as a list of problems.
- * Relative bind mounts are resolved against PWD if it is set. `~` is resolved against HOME.
+ * Parses, interpolates, validates and merges the files as `docker stack deploy` does. Errors in the files are
+ * returned in `problems` instead of being thrown.
+ *
+ * Relative bind mounts are resolved from the folder that the stack was imported from, or else from the
+ * variable PWD. `~` is replaced with the variable HOME.
  */
 export function loadStack(source: StackSource): LoadResult {
   const loaded = loadFiles(source)
   const { rawTrees, trees, problems } = loaded
-  // Use the raw trees, because the CLI does not interpolate the version.
+  // Read the version before variables are substituted, because the Docker CLI does not interpolate it.
   const versions = rawTrees.map((tree) => versionOf(tree, problems))
   let isSwarmCompatible = true
   for (const [index, tree] of trees.entries()) {
@@ -120,7 +122,10 @@ function checkSameVersion(versions: readonly string[], { trees, problems }: Load
   }
 }
 
-/** Falls back to the closest ancestor of `path` that exists in the files. */
+/**
+ * Returns the source position of `path`. If no file contains that key, uses the closest parent key that
+ * exists.
+ */
 function nearestSpanTo(trees: readonly MapTree[], path: Path): Span | null {
   const known = path.findLastIndex((_, index) => spanAt(trees, path.slice(0, index + 1)) !== null)
   return spanAt(trees, path.slice(0, known + 1))

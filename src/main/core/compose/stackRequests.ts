@@ -34,8 +34,9 @@ export interface StackRequests {
 }
 
 /**
- * Throws `compose.invalid` with `details.problems` for conversion errors, such as an undeclared volume.
- * @param apiVersion for example `1.41`. Fields that this version does not support are omitted, as in the CLI.
+ * Throws `compose.invalid` if the file cannot be converted, for example because a volume is not declared. All
+ * errors are listed in `details.problems`.
+ * @param apiVersion The Docker API version, such as `1.41`. Fields that this version lacks are omitted.
  */
 export function stackRequests(file: ComposeFile, stack: string, apiVersion: string): StackRequests {
   const { requests, problems } = convert(file, stack, apiVersion)
@@ -72,7 +73,8 @@ function convert(
     apiVersion,
     report: (at, message, hint) => {
       const path = formatKeyPath(at)
-      // The config of a `credential_spec` is resolved twice, so the same problem can be reported twice.
+      // Keep one problem per key. `credential_spec.config` is resolved twice and would otherwise be listed
+      // twice.
       if (!problems.some((each) => each.path === path)) problems.push({ path, at, message, hint })
     },
   }

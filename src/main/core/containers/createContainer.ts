@@ -11,9 +11,10 @@ import { pullImage } from '../images/pullImage.ts'
 const createResponseSchema = z.object({ Id: z.string() })
 
 /**
- * POST /containers/create, pulling the image first if necessary. `about` names the container in errors.
- * If `signal` aborts during the request, the ID is still returned, so that the caller can remove the container.
- * @returns the container ID. Errors: `image.unresolved`, engine errors.
+ * Creates a container and returns its ID, pulling the image first if necessary. `about` names the container
+ * in error messages. If `signal` aborts during the request, the ID is still returned, so that the caller can
+ * remove the container. Throws `image.unresolved` if the image cannot be pulled. Other Docker errors are
+ * passed on.
  */
 export async function createContainer(
   engine: Engine,

@@ -6,14 +6,17 @@ const MAX_DELAY_MS = 5000
 /**
  * Returns the retry delay, which doubles with each attempt from 0.5 s up to 5 s. Random jitter shortens it
  * by up to a third, so that multiple windows do not retry at the same time.
- * @param attempt 1 after the first failure
+ * @param attempt The number of failed attempts so far, starting at 1.
  */
 export function backoffMs(attempt: number, random: () => number = Math.random): number {
   const full = Math.min(MAX_DELAY_MS, INITIAL_DELAY_MS * 2 ** Math.min(attempt - 1, 20))
   return Math.round(full * (1 - random() / 3))
 }
 
-/** Errors that a booting server causes. They are retried only if the connection has worked before. */
+/**
+ * These errors can be temporary while a server boots. They are retried only if the connection has worked
+ * before.
+ */
 const startupErrorCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'ssh.protocol',
   'docker.notFound',
@@ -25,8 +28,8 @@ export const isWorthRetrying = (error: AppError, connectedBefore: boolean): bool
   (connectedBefore && (startupErrorCodes.has(error.code) || isInconclusiveAuthFailure(error)))
 
 /**
- * While a server boots or shuts down, pam_nologin blocks all users except root. The server then drops the
- * SSH connection without explicitly rejecting the credentials.
+ * Whether the SSH server closed the connection without rejecting the credentials. The credentials may still
+ * be valid, because pam_nologin blocks all users except root in this way while a server boots or shuts down.
  */
 export const isInconclusiveAuthFailure = ({
   code,

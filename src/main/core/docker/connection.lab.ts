@@ -1,4 +1,5 @@
-// Connections to real sshd and Docker daemons. Needs the lab (SWARMDECK_LAB, SWARMDECK_LAB_NET).
+// Tests connections to real sshd and Docker daemons. Requires the test swarm (SWARMDECK_LAB,
+// SWARMDECK_LAB_NET).
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process'
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -127,7 +128,7 @@ describe.skipIf(!hasLab)('connections to the lab', () => {
   })
 
   it('uses sudo if the user is not in the docker group but can become root', async () => {
-    // The lab hosts have no sudo, so fake it with a setuid shell.
+    // sudo is not installed on the test nodes, so fake it with a setuid shell.
     const fakeSudo = '#!/usr/local/bin/rootshell -p\n[ "$1" = -n ] && shift\nexec "$@"\n'
     const installScript = `cp /bin/bash /usr/local/bin/rootshell && chmod 4755 /usr/local/bin/rootshell &&
       printf '%s' '${fakeSudo}' >/usr/local/bin/sudo && chmod 755 /usr/local/bin/sudo`

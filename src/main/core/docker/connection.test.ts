@@ -80,7 +80,7 @@ it('is idle until first used, then connects with the negotiated API version', as
   expect(state).toMatchObject({ latencyMs: expect.any(Number) })
 })
 
-it('skips the backoff after a wake, but does not retry a failure that needs the user', async () => {
+it('retries immediately when the computer wakes up, unless the failure requires user input', async () => {
   const listeners: Array<() => void> = []
   const onResume = (listener: () => void) => {
     listeners.push(listener)

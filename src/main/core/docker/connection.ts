@@ -31,7 +31,10 @@ export class EngineConnection {
   #link: EngineLink | null = null
   #stopHeartbeat: () => void = () => {}
   #attempt: AbortController | null = null
-  /** Set to null when the server prompts the user, because restarting the attempt would repeat the prompt. */
+  /**
+   * Used to restart slow connection attempts after the computer wakes up. Set to null once the server has
+   * prompted the user, because a restart would show the prompt again.
+   */
   #attemptStartedAt: number | null = null
   readonly #stopWatchingResume: (() => void) | undefined
   #attempts = 0
@@ -46,7 +49,10 @@ export class EngineConnection {
     endpoint: Endpoint
     secrets: EndpointSecrets
     deps: TransportDeps
-    /** True if the connection worked in an earlier run of Swarmdeck. A failure may then mean Docker is starting. */
+    /**
+     * True if the connection worked in an earlier session. If so, errors typical of a booting server are
+     * retried.
+     */
     connectedBefore?: boolean
   }) {
     this.#endpoint = options.endpoint
@@ -61,7 +67,7 @@ export class EngineConnection {
     return this.#state
   }
 
-  /** The listener is not called with the current state. Returns an unsubscribe function. */
+  /** Calls the listener on every later state change, but not immediately. Returns an unsubscribe function. */
   onState(listener: (state: LinkState) => void): () => void {
     this.#listeners.add(listener)
     return () => void this.#listeners.delete(listener)
@@ -87,24 +93,28 @@ export class EngineConnection {
     if (this.#state.state !== 'idle') this.#setState({ state: 'idle' })
   }
 
-  /** @throws AppError link.lost or connection.notConnected, including the last error's message */
+  /**
+   * Throws `link.lost` while reconnecting, and `connection.notConnected` if there is no connection for
+   * another reason. The message includes the last connection error.
+   */
   engine(): Engine {
     if (this.#link) return this.#link.engine
     throw this.#createNotConnectedError()
   }
 
   /**
-   * Connects if idle or failed, and waits up to 10 s for the engine. A lost connection gets 5 s to recover. If it
-   * has been down for longer, the call rejects immediately so that callers do not hang.
-   * @throws AppError the connection error, link.lost, timeout, connection.notConnected or cancelled
+   * Waits up to 10 s for the connection, and starts connecting if the state is `idle` or `failed`. If the
+   * connection was lost more than 5 s ago, rejects immediately so that callers do not hang.
+   * Throws the error of the failed attempt, or `link.lost`, `timeout`, `connection.notConnected` or
+   * `cancelled`.
    */
   ready(signal: AbortSignal): Promise<Engine> {
     return waitUntilReady(this, signal)
   }
 
   /**
-   * Answers the pending prompt in the `asking` state. Pass null to cancel the prompt. Answers to an earlier
-   * prompt are ignored.
+   * Answers the server's login prompt, such as a request for a 2FA code. Pass null to cancel the prompt. Does
+   * nothing if `askId` belongs to an earlier prompt.
    */
   answer(askId: string, answers: readonly string[] | null): void {
     if (this.#state.state === 'asking' && this.#state.askId === askId) this.#answer?.(answers)
@@ -230,7 +240,8 @@ export class EngineConnection {
   }
 
   #reportStep(step: string): void {
-    // Automatic retries stay in `reconnecting`. A manual retry reports `connecting`, so that callers wait for it.
+    // The state stays `reconnecting` during retries after a lost connection. Any other attempt changes it to
+    // `connecting`, which makes callers of `ready` wait for the result.
     if (this.#state.state === 'reconnecting' && this.#lastLiveAt !== null && this.#lastError)
       this.#setReconnecting(null, this.#lastLiveAt, this.#lastError)
     else this.#setState({ state: 'connecting', since: this.#since('connecting'), step })
@@ -292,7 +303,9 @@ export class EngineConnection {
     this.#retry = null
   }
 
-  /** Keeps the timestamp if only the details of the state change. */
+  /**
+   * Returns the time at which `state` was entered, or the current time if the connection is in another state.
+   */
   #since(state: 'connecting' | 'reconnecting' | 'failed'): string {
     return this.#state.state === state ? this.#state.since : now()
   }

@@ -15,9 +15,9 @@ export interface AttemptOptions {
 }
 
 /**
- * Takes at most 9 s, not counting the time the user spends answering prompts.
- * @param firstStep progress text, for example `Connecting to db1`
- * @throws AppError the underlying failure or `timeout`; the signal's reason if the caller aborted
+ * Times out after 9 s, not counting the time the user spends answering prompts.
+ * Throws `timeout`, the error from `work`, or the signal's reason if the caller aborted.
+ * @param firstStep The initial progress text, such as `Connecting to db1`.
  */
 export async function runAttempt<T>(
   firstStep: string,

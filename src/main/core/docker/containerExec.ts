@@ -7,7 +7,10 @@ import { waitUntil } from '../jobs/waitUntil.ts'
 
 export interface ExecOptions {
   readonly signal: AbortSignal
-  /** Defaults to the container's user. `0` is root, regardless of its name in the image. */
+  /**
+   * Defaults to the container's user. Pass `0` for root, which works even if the image has no user named
+   * root.
+   */
   readonly user?: string
   /** `NAME=value` entries, added to the container's environment. */
   readonly env?: readonly string[]
@@ -23,9 +26,8 @@ export interface ExecResult {
 }
 
 /**
- * @throws AppError `engine.notFound`
- * @throws AppError `engine.conflict` if the container is not running
- * @throws AppError `terminal.noShell` if the command does not exist
+ * Throws `engine.notFound` if the container does not exist, `engine.conflict` if it is not running, and
+ * `terminal.noShell` if the command does not exist.
  */
 export async function execInContainer(
   engine: Engine,
@@ -79,8 +81,8 @@ export async function* execStream(
   if (input !== undefined) void writeInput(stream, input, signal)
   let stderr = ''
   /**
-   * Holds output that may be Docker's "executable not found" error. Docker sends that error as normal command
-   * output.
+   * Docker sends its "executable not found" error as normal output. A first chunk that looks like this error
+   * is held back here until further output or the exit code shows whether the command started.
    */
   let startError: Buffer | null = null
   let isFirst = true
@@ -109,14 +111,18 @@ export async function* execStream(
   return { code, stderr }
 }
 
-/** Never rejects: input errors are passed to the reader of the output stream. */
+/**
+ * Never rejects. If `input` throws, the stream is destroyed with that error, so the code reading it fails
+ * instead.
+ */
 async function writeInput(
   stream: Duplex,
   input: AsyncIterable<Uint8Array>,
   signal: AbortSignal,
 ): Promise<void> {
   const stop = (): void => void stream.destroy(new AppError('cancelled', 'Cancelled.'))
-  // The request's abort signal has no effect on a hijacked connection.
+  // Aborting the request does not close a connection that Docker has upgraded to a raw stream, so close it
+  // here.
   signal.addEventListener('abort', stop, { once: true })
   let resume = (): void => {}
   stream.on('drain', () => resume())
@@ -147,7 +153,7 @@ const getExecId = (response: unknown): string =>
 const isRunning = (exec: unknown): boolean =>
   typeof exec === 'object' && exec !== null && 'Running' in exec && exec.Running === true
 
-/** Polls, because Docker closes the output shortly before it records the exit code. */
+/** Polls for the exit code, because Docker closes the output stream shortly before it records the code. */
 async function waitForExitCode(engine: Engine, id: string, signal: AbortSignal): Promise<number | null> {
   const request = { method: 'GET', path: `/exec/${id}/json`, about: 'this command' } as const
   const exec = await waitUntil({
@@ -167,7 +173,10 @@ interface OutputChunk {
   readonly bytes: Buffer
 }
 
-/** Each frame starts with an 8-byte header that holds the stream type and payload length. */
+/**
+ * Splits Docker's output into stdout and stderr. Each frame has an 8-byte header with its stream type and
+ * length.
+ */
 export async function* demultiplex(stream: AsyncIterable<unknown>): AsyncGenerator<OutputChunk> {
   let buffered: Buffer = Buffer.alloc(0)
   /** Bytes remaining in the current frame. */

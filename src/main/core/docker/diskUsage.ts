@@ -15,7 +15,7 @@ const record = z.object({
   ContainerUsage: group,
   VolumeUsage: group,
   BuildCacheUsage: group,
-  // Before API 1.52.
+  // Docker API versions before 1.52 use the following fields instead.
   LayersSize: numberOrZero,
   Images: list(z.unknown()),
   Containers: list(z.unknown()),
@@ -39,14 +39,16 @@ interface Scan {
   hasStarted: boolean
   readonly result: Promise<DockerDiskUsage>
 }
-/** Keyed by the requested object types. Docker runs one scan at a time and rejects concurrent requests. */
+/**
+ * The latest scan for each engine and set of object types. Scans are queued, because Docker rejects
+ * concurrent ones.
+ */
 const scans = new WeakMap<Engine, Map<string, Scan>>()
 
 /**
- * Calls made during a running scan wait for the next scan and share its result. The running scan is not
- * used, because it may miss recent changes. Docker 20.10 scans everything, regardless of the requested
- * types.
- * @throws AppError see requestJson
+ * If a scan is already running, its result may miss recent changes. The call therefore waits for a new scan,
+ * which all waiting callers share. Docker 20.10 ignores `types` and scans everything.
+ * Throws the same errors as `requestJson`.
  */
 export function readDiskUsage(
   engine: Engine,

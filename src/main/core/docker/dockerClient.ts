@@ -20,7 +20,10 @@ export function withHeader(engine: Engine, name: string, value: string): Engine 
   return { ...engine, docker }
 }
 
-/** DOCKER_HOST would override our options, or make dockerode throw if it is malformed. */
+/**
+ * Unsets DOCKER_HOST while `make` runs. dockerode would prefer it to our options, and throws if it is
+ * malformed.
+ */
 function withoutDockerHost<T>(make: () => T): T {
   const saved = process.env['DOCKER_HOST']
   delete process.env['DOCKER_HOST']

@@ -83,7 +83,7 @@ const isReadable = (file: string): Promise<boolean> =>
     () => false,
   )
 
-/** The folder of a context is the SHA-256 of its name. */
+/** Docker names each context's folder after the SHA-256 hash of the context name. */
 const idOf = (name: string): string => createHash('sha256').update(name).digest('hex')
 
 function validateEndpoint(value: unknown): Endpoint | null {

@@ -2,7 +2,7 @@ import type Dockerode from 'dockerode'
 
 export interface Engine {
   readonly docker: Dockerode
-  /** The highest version that both sides support, for example `1.45`. At least 1.41. */
+  /** The highest API version that both Docker and Swarmdeck support, such as `1.45`. At least 1.41. */
   readonly apiVersion: string
   readonly engineVersion: string
   /** The maximum number of concurrent requests and streams. Unlimited if omitted. */

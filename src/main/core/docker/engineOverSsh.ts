@@ -19,8 +19,9 @@ const MAX_SESSIONS = 8
 const MAX_SESSIONS_WHEN_SHARED = 3
 
 /**
- * Opens an SSH connection and locates Docker. Closing the result also closes SSH.
- * @throws AppError ssh.*, and the errors of `connectEngineOverSsh`
+ * Opens an SSH connection and connects to Docker through it. Closing the result also closes the SSH
+ * connection.
+ * Throws an `ssh.*` error if SSH fails. Errors from `connectEngineOverSsh` are passed on.
  */
 export async function openSsh(
   endpoint: SshEndpoint,
@@ -52,13 +53,15 @@ export async function openSsh(
 }
 
 /**
- * Locates Docker over an existing SSH connection, which stays open. Tries these methods in order:
+ * Connects to Docker over an existing SSH connection, and never closes that connection. Tries these in order:
  * 1. Forward the Docker socket.
  * 2. Forward the socket of the user's Docker context (rootless Docker), unless a custom socket is set.
  * 3. Run `docker system dial-stdio`.
  * 4. Run the same command with `sudo -n`.
- * @param sessions the number of sshd sessions that dial-stdio may use, not counting the ping
- * @throws AppError docker.notFound, docker.notRunning, docker.permission, docker.tooOld, docker.tooNew, docker.notAnEngine
+ *
+ * Throws `docker.notFound`, `docker.notRunning`, `docker.permission`, `docker.tooOld`, `docker.tooNew` or
+ * `docker.notAnEngine`.
+ * @param sessions The number of SSH sessions that dial-stdio may use for API requests. Pings use one more.
  */
 export async function connectEngineOverSsh(
   ssh: SshLink,
@@ -117,7 +120,7 @@ async function* listRoutes(
       ),
     )
   yield { via: 'ssh-dial-stdio', dial: stdio('docker'), maxSockets: sessions }
-  // Resolve the path first, because sudo uses its own PATH.
+  // Pass the full path of the docker binary to sudo, because sudo uses its own PATH.
   yield {
     via: 'ssh-sudo-dial-stdio',
     dial: stdio('sudo -n "$(command -v docker || echo docker)"'),
@@ -142,7 +145,7 @@ const inShell = (script: string, ...args: readonly string[]): string =>
     .map((arg) => (/^[\w-]+$/.test(arg) ? arg : shellQuote(arg)))
     .join(' ')
 
-// sshd does not report why it could not open a socket, so this script checks on the server.
+// sshd does not report why it could not open the Docker socket. This script finds the reason on the server.
 const probe = `if [ ! -S "$1" ]; then echo engine-socket-missing
 elif [ -r "$1" ] && [ -w "$1" ]; then echo engine-socket-open
 else echo engine-socket-denied; fi

@@ -19,7 +19,7 @@ export interface EngineLink {
   bytesRead(): number
   /** Whether a request, stream or terminal is active. */
   inUse(): boolean
-  /** Marks the peer as unresponsive, which fails pending requests and notifies terminals. */
+  /** While Docker is marked as unresponsive, pending requests fail and terminals are notified. */
   setSilent(isSilent: boolean): void
   /** Fails all active requests but leaves terminals open. */
   endRequests(reason: AppError): void
@@ -43,8 +43,8 @@ export interface EngineTransport {
 }
 
 /**
- * Negotiates the API version. On failure the transport stays open, because the caller owns it.
- * @throws AppError docker.tooOld, docker.tooNew, docker.notAnEngine, or a socket error
+ * Negotiates the API version and creates a Docker client. If this fails, the caller must close the transport.
+ * Throws `docker.tooOld`, `docker.tooNew` or `docker.notAnEngine`. Socket errors are passed on.
  */
 export async function createEngineLink(transport: EngineTransport, signal: AbortSignal): Promise<EngineLink> {
   const agent = new TransportAgent(transport.dial, transport.maxSockets)

@@ -5,9 +5,9 @@ import { fastParse } from '../../../shared/util/fastParse.ts'
 import { stackLabel } from '../../../shared/access/stackScope.ts'
 
 /**
- * Validates a Docker API response against a schema.
- * @param about names the object in the error message, for example `service web`
- * @throws AppError `engine.failed`, naming the field that does not match
+ * Validates a Docker API response against a schema. Throws `engine.failed` with the name of the invalid
+ * field.
+ * @param about Names the object in the error message, for example `service web`.
  */
 export function parseRecord<S extends z.ZodType>(record: S, raw: unknown, about: string): z.output<S> {
   const parsed = fastParse(record, raw)
@@ -74,7 +74,7 @@ export const stackOf = (labels: Readonly<Record<string, string>>): string | null
 const anyList = list(z.unknown())
 
 /**
- * Docker may return null for an empty list.
- * @throws AppError `engine.failed`
+ * Docker may return null for an empty list, so null becomes `[]`. Throws `engine.failed` for any other
+ * non-array.
  */
 export const parseList = (raw: unknown, about: string): unknown[] => parseRecord(anyList, raw, about)

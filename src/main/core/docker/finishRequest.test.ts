@@ -1,11 +1,11 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { finishRequest } from './finishRequest.ts'
 
-it('does not start a request after a cancel', async () => {
+it('does not start a request if the signal is already aborted', async () => {
   expect(await finishRequest(AbortSignal.abort(), (signal) => Promise.resolve(signal.aborted))).toBe(true)
 })
 
-it('aborts a request 30 seconds after a cancel', async () => {
+it('lets a request continue for 30 seconds after the signal aborts', async () => {
   vi.useFakeTimers()
   onTestFinished(() => void vi.useRealTimers())
   const cancel = new AbortController()

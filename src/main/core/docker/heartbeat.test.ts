@@ -28,7 +28,7 @@ function watch(link: { ping(signal: AbortSignal): Promise<number>; bytesRead(): 
 }
 
 describe('a connection', () => {
-  it('is checked immediately after a wake and dropped only if it does not respond', async () => {
+  it('is pinged as soon as the computer wakes up, and dropped only if it does not respond', async () => {
     let resume = (): void => {}
     let isAlive = true
     const errors: AppError[] = []

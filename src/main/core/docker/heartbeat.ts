@@ -25,10 +25,11 @@ export const defaultHeartbeatTiming: HeartbeatTiming = {
 const RESUME_SILENCE_MS = 2_000
 
 /**
- * @param onBeat called with each round-trip time
- * @param onDead called at most once. No other callback is called afterward.
- * @param options.onResume subscribes to wake and network events, each of which triggers an extra ping
- * @returns a function that stops the heartbeat
+ * Starts pinging Docker and returns a function that stops the pings.
+ * @param onBeat Called with the round-trip time of each ping.
+ * @param onDead Called once if the connection is dead. The heartbeat then stops.
+ * @param options.onResume Reports that the computer woke up or changed networks, which triggers an extra
+ * ping.
  */
 export function startHeartbeat(
   link: Pick<EngineLink, 'ping' | 'bytesRead'>,
@@ -63,7 +64,7 @@ async function runPingLoop(
   signal: AbortSignal,
   timing: HeartbeatTiming,
 ): Promise<void> {
-  await pingWithWatchdog(link, signal, timing) // Not measured, because it also opens the socket.
+  await pingWithWatchdog(link, signal, timing) // The first ping opens the socket, so ignore its time.
   while (!signal.aborted) {
     const latencyMs = await pingWithWatchdog(link, signal, timing)
     if (signal.aborted) return

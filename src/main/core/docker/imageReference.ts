@@ -10,7 +10,9 @@ export interface ParsedImage {
   readonly digest: string | null
 }
 
-/** Follows Docker's rule: the first segment is a registry if it contains a dot or colon, or is localhost. */
+/**
+ * As in Docker, the first segment is a registry if it is `localhost` or has a dot, colon or uppercase letter.
+ */
 export function parseImage(reference: string): ParsedImage {
   const [named = '', digest = null] = reference.split('@', 2)
   const slash = named.indexOf('/')

@@ -11,8 +11,8 @@ export class JsonArrayParser {
   #escaped = false
 
   /**
-   * Returns the items that this chunk completes.
-   * @throws SyntaxError if they are not valid JSON
+   * Returns the array items that are complete after this chunk. Throws a SyntaxError if an item is not valid
+   * JSON.
    */
   add(chunk: Buffer): unknown[] {
     const end = this.#findLastSeparator(chunk)
@@ -27,8 +27,8 @@ export class JsonArrayParser {
   }
 
   /**
-   * Returns the remaining items, or the whole value if it is not an array.
-   * @throws SyntaxError
+   * Returns the remaining items, or the whole value if it is not an array. Throws a SyntaxError for invalid
+   * JSON.
    */
   end(): unknown {
     const text = Buffer.concat(this.#rest).toString('utf8')

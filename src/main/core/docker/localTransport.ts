@@ -10,8 +10,9 @@ import type { TransportDeps } from '../endpoints/transportDeps.ts'
 import { createSocketTracker } from './socketTracker.ts'
 
 /**
- * @param path for example /var/run/docker.sock or //./pipe/docker_engine
- * @throws AppError docker.notFound, docker.notRunning, docker.permission, docker.notAnEngine, docker.tooOld, docker.tooNew
+ * Throws `docker.notFound`, `docker.notRunning`, `docker.permission`, `docker.notAnEngine`, `docker.tooOld`
+ * or `docker.tooNew`.
+ * @param path The socket or named pipe, such as /var/run/docker.sock or //./pipe/docker_engine.
  */
 export async function openLocalConnection(
   path: string,
@@ -26,7 +27,9 @@ export async function openLocalConnection(
         via,
         dial: () => sockets.add(net.connect({ path })),
         bytesRead: sockets.bytesRead,
-        onLost: () => {}, // There is no underlying connection; the heartbeat detects failures.
+        // Unlike SSH, local sockets share no connection that could drop. The heartbeat detects failures
+        // instead.
+        onLost: () => {},
         close: sockets.destroyAll,
       },
       signal,

@@ -1,5 +1,6 @@
-// Converts Docker's init, join and leave errors (moby/swarmkit messages) to AppErrors. Docker may echo the token
-// or key, and callers may log the error, so all secrets are redacted.
+// Converts Docker's errors for swarm init, join and leave to AppErrors by matching moby/swarmkit messages.
+// Secrets are redacted, because a message may contain the join token or unlock key and callers may log the
+// error.
 import { AppError } from '../../../shared/errors.ts'
 import { withoutSecrets } from './redactSecrets.ts'
 import { getDockerMessage } from './engineRequest.ts'
@@ -7,15 +8,15 @@ import { toSwarmError } from './swarmError.ts'
 
 const messageOf = (error: unknown): string => (typeof error === 'string' ? error : getDockerMessage(error))
 
-/** After 20 s, Docker returns an error but continues joining in the background. */
+/** If joining a swarm takes more than 20 s, Docker returns an error but continues in the background. */
 export const isStillJoining = (error: unknown): boolean =>
   /join the swarm will continue/i.test(messageOf(error))
 
-/** @param about the operation, for example `joining the swarm` */
+/** `about` names the operation in the error message, for example `joining the swarm`. */
 export const toMembershipError = (error: unknown, about: string): AppError =>
   withoutSecrets(mapMembershipError(error, about))
 
-/** @param error the error from the request, or the `Swarm.Error` text from GET /info */
+/** `error` is either the error from the join request or the `Swarm.Error` text from GET /info. */
 export const toJoinError = (error: unknown, managers: readonly string[]): AppError =>
   withoutSecrets(mapJoinError(error, managers))
 
@@ -75,7 +76,7 @@ function mapJoinError(error: unknown, managers: readonly string[]): AppError {
   if (/could not connect to prospective new cluster member/i.test(message)) {
     return new AppError('docker.unreachable', 'The managers cannot reach this server on 2377/tcp.', {
       ...cause,
-      hint: 'Open 2377/tcp on this server to the managers, or advertise an address that they can reach. Also remove the node entry left by the failed attempt, which is listed as down.',
+      hint: 'Open 2377/tcp on this server to the managers, or advertise an address that they can reach. The failed attempt left a node that is listed as down. Remove that node.',
     })
   }
   if (

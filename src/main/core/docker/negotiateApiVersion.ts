@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { tryParseJson } from '../platform/tryParseJson.ts'
 
-/** Docker 20.10. Older versions do not support `GET /services?status=true`. */
+/** The API version of Docker 20.10. Older versions do not support `GET /services?status=true`. */
 export const MIN_API_VERSION = '1.41'
 export const MAX_API_VERSION = '1.52'
 
@@ -20,8 +20,8 @@ export interface NegotiatedVersions {
 }
 
 /**
- * Calls the unversioned `GET /version` and picks the highest API version that both sides support.
- * @throws AppError docker.tooOld, docker.tooNew, docker.notAnEngine, or a socket error
+ * Calls `GET /version` and picks the highest API version that both Docker and Swarmdeck support.
+ * Throws `docker.tooOld`, `docker.tooNew` or `docker.notAnEngine`. Socket errors are passed on.
  */
 export async function negotiate(agent: http.Agent, signal: AbortSignal): Promise<NegotiatedVersions> {
   const response = await get(agent, '/version', signal)

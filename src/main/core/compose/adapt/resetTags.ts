@@ -5,7 +5,7 @@ import { definitionsOf, type RuleContext } from './ruleContext.ts'
 import { joinNames } from './service/lifecycle.ts'
 import { dropKey, hasKey, keyOf, mapIn } from './yamlNodes.ts'
 
-/** Returns null if the value is merged normally. */
+/** Returns null if the value has neither tag. */
 export function getMergeTag(value: unknown): '!reset' | '!override' | null {
   const tag = isNode(value) ? value.tag : undefined
   return tag === '!reset' || tag === '!override' ? tag : null
@@ -16,7 +16,7 @@ const reasons = {
   '!override': 'In Compose, !override replaces earlier values. Swarm ignores the tag and merges all files.',
 }
 
-/** Must run before any rule reads the merged service. */
+/** Must run before the other rules, so that they do not see values that a tag removes or replaces. */
 export function adaptResets(context: RuleContext): void {
   const definitions = definitionsOf(context)
   const earlier = definitions.slice(0, definitions.indexOf(context))
@@ -65,7 +65,7 @@ function resetInside(
       continue
     }
     const overridden = earlier.filter(({ node }) => hasKey(mapIn(node, ...keys), name))
-    // The tag has no effect if no earlier file sets the key.
+    // `!override` has no effect if no earlier file sets the key.
     if (tag === '!override' && overridden.length === 0) continue
     const { on } = context.propose({
       key: path[0] ?? '',

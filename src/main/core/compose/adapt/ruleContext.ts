@@ -16,7 +16,10 @@ import { pairOf } from './yamlNodes.ts'
 /** A change that a rule proposes for one key. */
 export interface Proposal {
   readonly key: string
-  /** Distinguishes proposals for the same key, such as `ports.0`. Defaults to the key. */
+  /**
+   * The last part of the adaptation ID. Defaults to `key`. Set it if a rule makes several proposals for the
+   * same key, for example `ports.0` and `ports.1`.
+   */
   readonly idSuffix?: string
   readonly effect: Adaptation['effect']
   readonly title: string | ((choice: Choice) => string)
@@ -28,9 +31,9 @@ export interface Proposal {
   readonly ways?: Adaptation['ways']
   readonly way?: string
   readonly text?: string
-  /** The option that leaves the file unchanged. */
+  /** The ID of the option in `ways` that leaves the file unchanged. */
   readonly noOpOption?: string
-  /** The options that need text input. Defaults to all. */
+  /** The IDs of the options in `ways` that show a text field. Defaults to all options. */
   readonly textFor?: readonly string[]
   readonly build?: (choice: Choice) => Adaptation['build']
   readonly at?: unknown
@@ -49,13 +52,16 @@ export interface AdaptContext {
   readonly stack: string
   readonly choices: AdaptChoices
   readonly shares: readonly ShareProfile[]
-  /** Resolves variables for the rules. The files themselves are not interpolated. */
+  /**
+   * Looks up the value of a variable, so that rules can inspect it. The adapted files keep `${NAME}` as
+   * written.
+   */
   readonly lookup: Lookup
   readonly adaptations: Adaptation[]
   /** Adaptation IDs used so far. */
   readonly ids: Set<string>
   readonly problems: ComposeProblem[]
-  /** The current content by path, including changed and new files. */
+  /** The stack's files by path, including the files that rules have changed or created. */
   readonly files: Map<string, StackFile>
   /** Parses and caches a file. Returns null if it is missing or not a YAML mapping. */
   readonly yaml: (path: string) => YamlFile | null
@@ -63,7 +69,7 @@ export interface AdaptContext {
   readonly main: YAMLMap
   /** The Compose files to merge after adapting. */
   readonly compose: string[]
-  /** Keyed by path. */
+  /** The files that are loaded through `include`, keyed by path. */
   readonly included: Map<string, IncludedFile>
   /** Each service's definitions, one per file. Later definitions take precedence. */
   readonly services: Map<string, readonly RuleContext[]>
@@ -73,9 +79,14 @@ export interface AdaptContext {
   readonly networkSharers: Map<string, ReadonlySet<string>>
   /** Maps a service to its build context, relative to the project root. */
   readonly buildContexts: Map<string, string>
-  /** Records how each relative bind source was converted. Services that mount the same source reuse the result. */
+  /**
+   * Records how each bind mount with a relative path was converted, so that all services that mount the path
+   * get the same conversion.
+   */
   readonly mounted: Map<string, { readonly way: string | null; readonly volume: string | null }>
-  /** Candidate node names for placement, best first. Empty if unknown. */
+  /**
+   * The hostnames of the nodes that a service can be placed on, best first. Empty if the nodes are unknown.
+   */
   readonly nodes: readonly string[]
   /** The subset of `nodes` that are managers. */
   readonly managers: readonly string[]
@@ -84,7 +95,9 @@ export interface AdaptContext {
    * templates. The deploy plan still warns about the ports.
    */
   readonly keepsDatabasePorts: boolean
-  /** Volumes that are node-local after adapting. */
+  /**
+   * The volumes that store their data on a node's disk, rather than on a network share, in the adapted stack.
+   */
   readonly localVolumes: Set<string>
   isChanged: boolean
 }
@@ -100,14 +113,14 @@ export interface IncludedFile {
 export interface RuleContext {
   readonly stack: AdaptContext
   readonly file: YamlFile
-  /** For example `services.web` or `volumes.data`. Empty for the file root. */
+  /** The key path of `node`, such as `services.web` or `volumes.data`. Empty for the root of the file. */
   readonly path: string
   readonly service: string | null
   /** The YAML mapping to adapt. Aliases and merge keys are already expanded, except in the file's root mapping. */
   readonly node: YAMLMap
   /** Records the proposal. The rule should apply it if the returned choice is `on`. */
   propose(proposal: Proposal): Choice
-  /** Marks a change made without a proposal, for example by a rule for another service. */
+  /** Call this after editing `node` without `propose`, for example from a rule for another service. */
   readonly markChanged: () => void
   readonly isChanged: () => boolean
 }
@@ -185,7 +198,7 @@ export function createRuleContext(
   }
 }
 
-/** Returns the source position of the first node that has one. Generated YAML nodes have no position. */
+/** Returns the first source position found in `nodes`. YAML nodes that a rule created have no position. */
 function findPosition(file: YamlFile, nodes: readonly unknown[]): Adaptation['place'] {
   for (const node of nodes) {
     const place = file.place(node)

@@ -110,11 +110,11 @@ describe('rules use the interpolated value of a variable with a default', () => 
     expect(webOf(adapt(web(`ports: [${ports}]`))).ports).toEqual(['${P:-1}:1'])
   })
 
-  it('restart', () => {
+  it('converts restart to a restart policy', () => {
     expect(webOf(adapt(web('restart: ${RESTART:-no}'))).deploy.restart_policy).toEqual({ condition: 'none' })
   })
 
-  it('converts a relative folder to a volume and places docker.sock users on managers', () => {
+  it('converts a relative folder to a volume and places services that mount docker.sock on managers', () => {
     const mounts = '"${DATA:-./data}:/data", "${SOCKET:-/var/run/docker.sock}:/var/run/docker.sock"'
     const adapted = adapt(web(`volumes: [${mounts}]`))
     expect(adapted.adaptations[0]?.ways.map(({ id }) => id)).toContain('nfs')

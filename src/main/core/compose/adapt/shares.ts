@@ -1,4 +1,5 @@
-// Builds local driver options for NFS and CIFS volumes, from a saved share or an entered address.
+// Builds the `driver_opts` of NFS and CIFS volumes, from a saved share or from an address that the user
+// entered.
 import type { YAMLMap } from 'yaml'
 import type { ShareProfile } from '../../../../shared/model/share.ts'
 import type { Adaptation } from '../../../../shared/model/stack.ts'
@@ -16,8 +17,8 @@ import { mapping, quoted, plainScalar } from './yamlNodes.ts'
 const idOf = ({ id }: ShareProfile): string => `share:${id}`
 
 /**
- * Saved shares are listed first. They have been tested, and they include a protocol version and mount
- * options.
+ * The network shares that the user can choose for a volume. Saved shares are listed first, because they have
+ * been tested and include a protocol version and mount options.
  */
 export const shareChoices = ({ stack }: RuleContext): Adaptation['ways'] => [
   ...stack.shares.map((each) => ({
@@ -31,15 +32,16 @@ export const shareChoices = ({ stack }: RuleContext): Adaptation['ways'] => [
 export const findSavedShare = ({ stack }: RuleContext, option: string | null): ShareProfile | null =>
   stack.shares.find((each) => idOf(each) === option) ?? null
 
-/** Empty if the share has no password. */
+/** Tells the user which variable must hold the share's password. Empty if the share has no password. */
 export const passwordHint = (profile: ShareProfile): string =>
   profile.password === 'none'
     ? ''
-    : `The saved password for ${profile.name} is not written to the file. Set it in the variable ${passwordVariable(profile.name)}, and double any commas in it.`
+    : `The saved password for ${profile.name} is not written to the file. Set it in the variable ${passwordVariable(profile.name)}, and write each comma in the password as two commas.`
 
 /**
- * An invalid address is reported as a problem.
- * @param text the address of the share. It is ignored if a saved share is selected.
+ * Builds the volume definition for the selected share. `text` is the address that the user entered, and is
+ * ignored for a saved share. If the address is invalid, an error is reported and a placeholder address is
+ * used.
  */
 export function shareVolume(context: RuleContext, option: string | null, text: string): YAMLMap {
   const saved = findSavedShare(context, option)

@@ -3,14 +3,14 @@ import { describe, expect, it } from 'vitest'
 import { adaptStack } from './adaptStack.ts'
 import { adapt, dataOf, sourceOf, stackOf, titles } from '../../../../testing/compose/adaptedFixture.ts'
 
-describe('local volumes', () => {
+describe('placement of services with local volumes', () => {
   const constraints = (text: string, choices = {}): unknown => {
     const nodeLists = [['node2', 'node3', 'node1'], ['node1']] as const
     const adapted = adaptStack(sourceOf({ 'compose.yml': text }), 'shop', choices, {}, [], ...nodeLists)
     return stackOf(adapted).services.map(({ deploy }) => deploy?.placement?.constraints)
   }
 
-  it('pin single-replica services, spread across the workers', () => {
+  it('spreads single-replica services across the workers', () => {
     const text = `services:
   vault: {image: web, volumes: ["vault:/data"], restart: always}
   photos: {image: web, volumes: ["library:/data"]}
@@ -20,7 +20,7 @@ volumes: {vault: , library: {driver: local}, cache: }
     expect(constraints(text)).toEqual([['node.hostname == node2'], ['node.hostname == node3'], undefined])
   })
 
-  it('are placed on a manager if a service that shares them needs one', () => {
+  it('chooses a manager if one of the services that share a volume must run on a manager', () => {
     const text = `services:
   proxy: {image: web, volumes: ["certs:/certs", "/var/run/docker.sock:/tmp/docker.sock:ro"]}
   companion: {image: web, volumes: ["certs:/certs"]}
@@ -32,7 +32,7 @@ volumes: {certs: }
     ])
   })
 
-  it('pin all services that share them to the chosen node', () => {
+  it('places all services that share a volume on the chosen node', () => {
     const text =
       'services: {a: {image: web, volumes: ["d:/d"]}, b: {image: web, volumes: ["d:/d"]}}\nvolumes: {d: }\n'
     const choices = { 'services.b.deploy.placement.data': { way: 'node3' } }
@@ -54,7 +54,7 @@ volumes: {certs: }
     expect(constraintsOf(adaptForNodes(file(source), undefined, choices))).toEqual(['node.hostname == node1'])
   })
 
-  it('need a node name if no nodes are known, and no pinning if moved to a share', () => {
+  it('asks for a node name if no nodes are known, unless the volume moves to a share', () => {
     expect(titles(adaptForNodes(file('data'), []))).toContain(
       'db: The service needs a fixed node for its data',
     )
@@ -63,7 +63,7 @@ volumes: {certs: }
     expect(constraintsOf(adaptForNodes(file('data'), undefined, share))).toBeUndefined()
   })
 
-  it('pin two services that share them to the same node and explain why', () => {
+  it('places two services that share a volume on the same node and explains why', () => {
     const more = '  web: {image: web, volumes: ["data:/d"]}\n  log: {image: log, volumes: ["data:/d:ro"]}\n'
     const shared = adaptForNodes(file('other', more))
     expect(constraintsOf(shared, 'web')).toEqual(constraintsOf(shared, 'log'))

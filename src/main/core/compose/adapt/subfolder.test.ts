@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import { adapt, sourceOf, stackOf, textOf } from '../../../../testing/compose/adaptedFixture.ts'
 
-/** @param otherFiles keyed by path from the project root */
+/** The keys of `otherFiles` are paths relative to the project root. */
 const adaptInSubfolder = (text: string, otherFiles: Readonly<Record<string, string>> = {}) =>
   adapt(sourceOf({ 'deploy/compose.yml': text, ...otherFiles }, ['deploy/compose.yml']))
 

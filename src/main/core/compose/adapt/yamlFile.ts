@@ -30,7 +30,7 @@ export class YamlFile {
   readonly #unindentedLists: boolean
   readonly #byteOrderMark: string
   readonly #crlf: boolean
-  /** Docker ignores documents after the first, so they are kept verbatim. */
+  /** Any YAML documents after the first. Docker ignores them, so they are written back unchanged. */
   readonly #trailingDocuments: string
   #nodes = 0
   /** Cached because `Alias.resolve` walks the whole document on every call. */
@@ -60,7 +60,7 @@ export class YamlFile {
     })
   }
 
-  /** Null if the file is not a valid YAML mapping. Validation reports the reason. */
+  /** Null if the file is not a valid YAML mapping. The error is reported when the stack is validated. */
   get root(): YAMLMap | null {
     const { contents, errors } = this.document
     return errors.length === 0 && isMap(contents) ? contents : null
@@ -71,8 +71,8 @@ export class YamlFile {
     const flow = isMap(contents) && contents.flow
     const isInFlow = (path: readonly unknown[]): boolean =>
       path.some((each) => isCollection(each) && each.flow === true)
-    // Inside `[…]` and `{…}`, the Docker CLI reads `a:,` as a string, so write nulls explicitly. It also rejects
-    // an unquoted `?` there, so add quotes.
+    // Work around two Docker CLI quirks inside `[…]` and `{…}`. The CLI reads `a:,` as a string, so empty
+    // values are written as `null`. It rejects an unquoted `?`, so strings that contain one are quoted.
     visit(this.document, {
       Pair: (_, { value }, path) => {
         const isEmpty = isScalar(value) && value.value === null && !value.source
@@ -148,7 +148,10 @@ export class YamlFile {
   }
 }
 
-/** Returns a caching parser. It yields null if a file is missing or not a YAML mapping. */
+/**
+ * Returns a function that parses and caches a file. Its result is null if the file is missing or not a
+ * mapping.
+ */
 export function yamlReader(files: ReadonlyMap<string, StackFile>): (path: string) => YamlFile | null {
   const cache = new Map<string, YamlFile>()
   return (path) => {

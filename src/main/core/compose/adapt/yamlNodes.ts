@@ -7,7 +7,7 @@ export type PlainValue = string | null | readonly PlainValue[] | { readonly [key
 export const keyOf = (key: unknown): string =>
   isScalar(key) && typeof key.value === 'string' ? key.value : typeof key === 'string' ? key : ''
 
-/** Aliases must already be expanded. */
+/** Converts a YAML node to plain data. Expand aliases first, or they become null. */
 export function plainOf(node: unknown): PlainValue {
   if (isMap(node)) return Object.fromEntries(node.items.map((pair) => [keyOf(pair.key), plainOf(pair.value)]))
   if (isSeq(node)) return node.items.map(plainOf)
@@ -69,7 +69,7 @@ export function ensureMap(map: YAMLMap, ...keys: readonly string[]): YAMLMap {
   return current
 }
 
-/** An unquoted scalar, so numeric text is read as a number. */
+/** Creates an unquoted scalar. Docker reads it as a number or boolean if it looks like one. */
 export function plainScalar(text: string): Scalar {
   return new Scalar(text)
 }

@@ -49,7 +49,10 @@ export const withStackLabel = (
   stack: string,
 ): Record<string, string> => ({ ...labels, [namespaceLabel]: stack })
 
-/** Like Go's `omitempty` in the CLI: omits the field if it is empty, zero or false. */
+/**
+ * Returns `{}` if the value is empty, zero or false. This mirrors Go's `omitempty`, which the Docker CLI
+ * uses.
+ */
 export function fieldIfNotEmpty(key: string, value: unknown): Record<string, unknown> {
   const empty =
     value === undefined ||

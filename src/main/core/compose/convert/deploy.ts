@@ -54,7 +54,10 @@ export const updateConfigOf = (config: ComposeUpdateConfig | undefined): Json | 
         Order: config.order ?? '',
       }
 
-/** Rounds to the shortest equivalent float32, as the CLI does: 0.333333333 becomes 0.33333334. */
+/**
+ * Rounds to float32 precision and drops needless digits, as the Docker CLI does: 0.333333333 becomes
+ * 0.33333334.
+ */
 export function asFloat32(value: number): number {
   const rounded = Math.fround(value)
   for (let digits = 1; digits < 9; digits++) {
@@ -116,7 +119,10 @@ const genericOf = ({
         },
       }
 
-/** Converts a value such as `0.5` to billionths of a CPU. Returns an error phrase if it is invalid. */
+/**
+ * Converts a value such as `0.5` to billionths of a CPU. For invalid input, returns the end of an error
+ * message.
+ */
 export function nanoCpus(text: string): number | string {
   if (text === '') return 0
   const [, whole = '', fraction = ''] = /^\+?(\d*)\.?(\d*)$/.exec(text) ?? []
@@ -167,7 +173,10 @@ function restartOf(context: ConvertContext, service: ComposeService): Json | und
   }
 }
 
-/** Wraps a negative count around to a uint64, as the CLI does, because Docker rejects negative values. */
+/**
+ * Docker rejects a negative retry count. The Docker CLI casts it to uint64, which wraps around, so do the
+ * same.
+ */
 const toUint64 = (count: number): number => (count < 0 ? Math.min(2 ** 64 + count, 2 ** 64 - 2048) : count)
 
 /** Builds TaskTemplate.Placement. */

@@ -148,7 +148,7 @@ describe('a file that cannot be converted', () => {
 })
 
 describe('the ids of secrets and configs', () => {
-  it('are filled in by Docker name, including in a credential spec', () => {
+  it('are looked up by name and filled in, including in a credential spec', () => {
     const { services } = stackRequests(
       file(
         { configs: [{ source: 'site' }], secrets: [{ source: 'key' }], credential_spec: { config: 'spec' } },

@@ -19,7 +19,7 @@ const getDeclared = (
   kind: ObjectKind,
 ): Readonly<Record<string, ComposeFileObject>> => (kind === 'secret' ? file.secrets : file.configs)
 
-/** Includes every declared object, even if no service uses it. */
+/** Converts every secret or config that the file declares, even if no service uses it. */
 export function convertFileObjects(
   context: ConvertContext,
   kind: ObjectKind,
@@ -54,7 +54,9 @@ function objectBody(stack: string, name: string, object: ComposeFileObject): Jso
 const base64 = (data: Uint8Array | undefined): string =>
   data === undefined ? '' : Buffer.from(data).toString('base64')
 
-/** Builds ContainerSpec.Secrets or .Configs, sorted by Docker name. `withObjectIds` adds the IDs later. */
+/**
+ * Builds ContainerSpec.Secrets or ContainerSpec.Configs, sorted by name. `withObjectIds` adds the IDs later.
+ */
 export function convertObjectReferences(
   context: ConvertContext,
   service: ComposeService,
@@ -103,8 +105,8 @@ const reference = (kind: ObjectKind, name: string): Json =>
   kind === 'secret' ? { SecretID: '', SecretName: name } : { ConfigID: '', ConfigName: name }
 
 /**
- * Returns the Docker name of the config that `credential_spec.config` refers to. Returns null if that key is
- * not set or the config is not declared.
+ * Returns the name in the swarm of the config that `credential_spec.config` refers to. Returns null if that
+ * key is not set or the config is not declared.
  */
 function credentialConfig(context: ConvertContext, service: ComposeService): string | null {
   const key = nonEmpty(service.credential_spec?.config)
@@ -121,7 +123,10 @@ function credentialConfig(context: ConvertContext, service: ComposeService): str
   return name
 }
 
-/** Builds Privileges.CredentialSpec. `Config` holds the Docker name until the ID is known. */
+/**
+ * Builds Privileges.CredentialSpec. `Config` holds the config's name until `withObjectIds` replaces it with
+ * the ID.
+ */
 export function credentialSpec(context: ConvertContext, service: ComposeService): Json | null {
   const spec = service.credential_spec ?? {}
   const sources = (['config', 'file', 'registry'] as const).filter(
@@ -132,7 +137,7 @@ export function credentialSpec(context: ConvertContext, service: ComposeService)
     context.report(
       ['services', service.name, 'credential_spec'],
       `The credential spec of ${service.name} sets ${sources.join(' and ')}, but only one source is allowed.`,
-      `Keep one of them.`,
+      `Set only one of config, file and registry.`,
     )
   }
   return {
@@ -159,7 +164,7 @@ function nameOf(
   return null
 }
 
-/** IDs keyed by Docker name. */
+/** Maps the name of each secret and config in the swarm to its ID. */
 export interface ObjectIds {
   readonly secrets: Readonly<Record<string, string>>
   readonly configs: Readonly<Record<string, string>>
@@ -211,7 +216,7 @@ export function withObjectIds(spec: Json, ids: ObjectIds): Json {
   }
 }
 
-/** The Docker names of all secrets and configs that `spec` uses. */
+/** Returns the full names, such as `shop_db_password`, of the secrets and configs that `spec` uses. */
 export function usedObjects(spec: Json): {
   readonly secrets: readonly string[]
   readonly configs: readonly string[]

@@ -26,7 +26,7 @@ import { credentialSpec, convertObjectReferences } from './fileObjects.ts'
 import { convertAttachments } from './networks.ts'
 import { capitalize } from '../../../../shared/text/strings.ts'
 
-/** The image is not resolved to a digest yet. */
+/** The spec has the image as written in the file. The digest is looked up later, during the deploy. */
 export function serviceSpec(context: ConvertContext, service: ComposeService): Json {
   const { deploy } = service
   return {
@@ -113,7 +113,9 @@ function healthcheckOf(context: ConvertContext, service: ComposeService): Json |
   return healthcheckFields.toEngine(check)
 }
 
-/** Converts `host:ip` and `host=ip` to hosts file lines. Skips other entries, as the CLI does. */
+/**
+ * Converts `host:ip` and `host=ip` to lines in /etc/hosts format. Skips malformed entries, as the CLI does.
+ */
 const hostsOf = (hosts: readonly string[]): string[] =>
   hosts.flatMap((entry) => {
     // The CLI replaces the first = with a colon before it splits at the first colon.
@@ -142,7 +144,10 @@ function capabilitiesOf({ cap_add: added = [], cap_drop: dropped = [] }: Compose
   return { ...fieldIfNotEmpty('CapabilityAdd', add), ...fieldIfNotEmpty('CapabilityDrop', drop) }
 }
 
-/** ALL replaces all other entries. RESET applies only to service updates and is ignored in a file. */
+/**
+ * If the list contains ALL, only ALL is returned. RESET is dropped, because it applies only to service
+ * updates.
+ */
 function normalizeCapabilities(names: readonly string[]): string[] {
   const normalized = new Set(
     names.map((name) => {
@@ -187,10 +192,11 @@ export function imageProblem(reference: string): string | null {
   return path.length > 255 ? 'its name is longer than 255 characters.' : null
 }
 
-// Mounts are already in the long syntax. Volumes that belong to the stack get the stack name as a prefix.
-// They also get the stack label and their declared options.
+// Converts mounts, which the loader has already expanded to the long syntax. A volume that belongs to the
+// stack gets the stack name as a prefix, the stack label, and the options from the top-level `volumes`
+// section.
 
-/** ContainerSpec.Mounts, in the file's order. */
+/** Builds ContainerSpec.Mounts, in the same order as in the file. */
 const mountsOf = (context: ConvertContext, service: ComposeService): Json[] =>
   (service.volumes ?? []).flatMap((mount, index) => {
     const path = ['services', service.name, 'volumes', index]
@@ -219,15 +225,15 @@ function problemOf({ file }: ConvertContext, mount: ComposeMount): readonly [str
     return ['is a tmpfs mount and cannot have a source.', 'Remove the source, or set type to volume or bind.']
   }
   if (needSource.includes(mount.type) && source === '') {
-    return ['has no source.', 'Set source to the item to mount.']
+    return ['has no source.', 'Set source to the path, volume or image that you want to mount.']
   }
   const mismatched = options.find((each) => mount[each] !== undefined && each !== mount.type)
   if (mismatched !== undefined) {
     return [`has type ${mount.type} but sets ${mismatched} options.`, `Remove ${mismatched}.`]
   }
-  const named =
+  const isNamedVolume =
     mount.type === 'volume' ? source !== '' : mount.type === 'cluster' && !source.startsWith('group:')
-  if (named && file.volumes[source] === undefined) {
+  if (isNamedVolume && file.volumes[source] === undefined) {
     return [
       `uses the volume ${source}, which the file does not declare.`,
       `Declare ${source} under volumes, with “external: true” if it exists already.`,

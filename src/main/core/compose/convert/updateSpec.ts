@@ -20,12 +20,15 @@ export interface LiveObject {
 
 /** The result of a registry lookup. See `resolveImage` in the service actions. */
 export interface ImageLookup {
-  /** Includes the digest unless the lookup failed. */
+  /** The image reference with its digest. Has no digest if the lookup failed. */
   readonly image: string
   readonly platforms: ReadonlyArray<{ readonly Architecture: string; readonly OS: string }> | null
 }
 
-/** POST /services/create or /services/{id}/update?version=. Never sets `registryAuthFrom` or `rollback`. */
+/**
+ * A request that creates or updates a service, secret or config. Service updates never set the query
+ * parameters `registryAuthFrom` and `rollback`.
+ */
 export type SpecRequest =
   | { readonly kind: 'create'; readonly body: Json }
   | { readonly kind: 'update'; readonly id: string; readonly version: number; readonly body: Json }
@@ -53,8 +56,8 @@ export function shouldResolveImage(
  *
  * - The full spec is always sent. Docker itself avoids restarting tasks if nothing changed.
  * - The current ForceUpdate is kept. Otherwise, a deploy after a manual restart would restart the tasks again.
- * - Without a registry lookup, an unchanged image keeps its current digest. The image is compared with the
- * label com.docker.stack.image. Placement.Platforms is then dropped, as in the Docker CLI.
+ * - If there was no registry lookup and the image matches the label com.docker.stack.image, the service keeps
+ *   its current digest. In that case Placement.Platforms is dropped, as in the Docker CLI.
  * - If the lookup fails, the image is sent without a digest.
  * - X-Registry-Auth is sent only if credentials are available. Without it, the service keeps its current
  *   credentials for that registry.
@@ -81,7 +84,10 @@ export function serviceRequest(
   }
 }
 
-/** Builds the request for a secret or config. An update that changes no labels can be skipped. */
+/**
+ * Builds the request that creates or updates a secret or config. `objectChange` tells whether an update is
+ * needed.
+ */
 export const objectRequest = (live: LiveObject | null, desired: Json): SpecRequest =>
   live === null
     ? { kind: 'create', body: desired }

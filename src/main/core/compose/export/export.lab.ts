@@ -12,7 +12,7 @@ import { hasLab } from '../../../../testing/lab/labMachines.ts'
 const { signal } = new AbortController()
 const prefix = 'lab-export'
 const stackOf = (name: string): string => `${prefix}-${name}`
-/** Corpus files that every Docker version deploys unchanged. */
+/** The sample files that every Docker version can deploy without changes. */
 const names = [
   'anchors',
   'commands',
@@ -62,7 +62,7 @@ describe.skipIf(!hasLab)('a stack on a real swarm', () => {
     engine = await connection.ready(AbortSignal.timeout(120_000))
     await dockerCli('volume', 'create', 'outside')
   })
-  // Tasks in a restart loop would keep the nodes busy during the next test.
+  // Remove the stacks, because tasks in a restart loop would keep the nodes busy during the next test.
   afterEach(async () => {
     if (deployed.size > 0) await labShell(`docker stack rm ${[...deployed].join(' ')}; true`)
     deployed.clear()

@@ -21,9 +21,9 @@ export interface ExportContext {
   readonly configs: Tree
   /** Additional files to export, by path. */
   readonly files: Map<string, Uint8Array>
-  /** Raises the minimum file format version. For example, pass 9 for 3.9. */
+  /** Ensures that the exported file uses at least file format 3.`version`. For example, pass 9 for 3.9. */
   requireVersion(version: number): void
-  /** For example `3.8`. */
+  /** Returns the file format version that the export needs, such as `3.8`. */
   version(): string
 }
 
@@ -63,7 +63,7 @@ export const findFileObject = (
 export const omitDefault = <T>(value: T, defaultValue: T | null | undefined): T | undefined =>
   value === defaultValue || value === null || value === undefined ? undefined : value
 
-/** For example `1m30s`. */
+/** Formats nanoseconds as a Compose duration, such as `1m30s`. */
 export const exportDuration = (nanoseconds: number | null | undefined): string | undefined =>
   nanoseconds === null || nanoseconds === undefined ? undefined : formatDuration(nanoseconds)
 

@@ -25,7 +25,7 @@ export function exportObjectReferences(
   return omitEmpty(
     uses.flatMap(({ id, name, file }) => {
       const key = declareObject(context, kind, id, name)
-      // A reference without a file is a credential spec, which is exported separately.
+      // A config that is not mounted as a file holds a credential spec, which `exportCredentialSpec` handles.
       if (file === null || file === undefined) return []
       const detail = {
         target: omitDefault(file.Name, key),
@@ -53,7 +53,7 @@ export function exportCredentialSpec(context: ExportContext, container: LiveCont
   }
 }
 
-/** Returns the object's key in the file, and declares the object on first use. */
+/** Adds the secret or config to the file's top-level section if it is not there yet, and returns its key. */
 export function declareObject(context: ExportContext, kind: Kind, id: string, name: string): string {
   const object = findFileObject(context.live[kind], id, name)
   const realName = object?.Spec.Name ?? name

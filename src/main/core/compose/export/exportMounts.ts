@@ -61,7 +61,10 @@ function toShortSyntax(
   return [source, mount.Target, ...(options.length === 0 ? [] : [options.join(',')])].join(':')
 }
 
-/** Returns the volume's key in the file. Mounts with the same name but different options get separate keys. */
+/**
+ * Adds the volume to the top-level `volumes` section and returns its key. If two mounts use the same volume
+ * name with different options, each gets its own entry.
+ */
 function declareVolume(context: ExportContext, mount: LiveMount): string {
   const { stack } = context.live
   const { Labels = {}, DriverConfig } = mount.VolumeOptions ?? {}
@@ -69,7 +72,8 @@ function declareVolume(context: ExportContext, mount: LiveMount): string {
   const labels = omitEmpty(omitKeys(Labels, namespaceLabel))
   const driverOpts = omitEmpty(withoutPassword(context, mount.Source, DriverConfig?.Options ?? {}))
   const owned = stack !== null && Labels[namespaceLabel] === stack
-  // A volume with a driver, options or labels is created on demand, so it is never exported as external.
+  // Docker needs the driver, options and labels to create the volume on a node. An external volume cannot
+  // have these settings, so a volume that has any of them is not exported as external.
   const external = !owned && driver === undefined && driverOpts === undefined && labels === undefined
   const identity = JSON.stringify([mount.Source, external, driver, labels, driverOpts])
   const key = context.keys.volumes.keyFor(mount.Source, identity)

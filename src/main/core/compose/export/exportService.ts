@@ -1,4 +1,5 @@
-// Exports one deployed service, with its keys in the conventional order.
+// Converts one deployed service to its entry in a stack file. Keys are written in the order that most files
+// use.
 import { isWithin, parseSubnet } from '../../../../shared/network/subnets.ts'
 import { toFamiliarImage } from '../../docker/imageReference.ts'
 import { namespaceLabel, imageLabel } from '../convert/convertContext.ts'
@@ -25,7 +26,7 @@ import { stripStackPrefix } from './names.ts'
 import { exportCredentialSpec, exportObjectReferences } from './exportFileObjects.ts'
 import { formatComposeBytes, formatNanoCpus } from './formatStackFile.ts'
 
-/** @param key the service's name in the file */
+/** `key` is the service's name in the file. Returns null for a plugin service, which cannot be exported. */
 export function exportService(context: ExportContext, service: LiveService, key: string): Tree | null {
   const container = service.Spec.TaskTemplate.ContainerSpec
   if (!container) {
@@ -86,7 +87,10 @@ function exportImage({ notes, live }: ExportContext, service: LiveService, conta
   return container.Image
 }
 
-/** Uses a mapping, or a list if a variable is set more than once. */
+/**
+ * Returns a mapping. If a variable is set more than once, returns a list, because mapping keys must be
+ * unique.
+ */
 function exportEnvironment(lines: readonly string[]): Tree | string[] | undefined {
   const entries = lines.map((line): [string, string | null] => {
     const at = line.indexOf('=')
@@ -122,7 +126,7 @@ function exportHealthcheck(context: ExportContext, { Healthcheck: check }: LiveC
   return healthcheckFields.fromEngine(check)
 }
 
-/** `10.0.0.1 db` → `db:10.0.0.1`. */
+/** Converts an /etc/hosts line to an `extra_hosts` entry: `10.0.0.1 db` becomes `db:10.0.0.1`. */
 function exportHost(line: string): string {
   const [address = '', ...names] = line.split(/\s+/)
   return `${names.join(' ')}:${address}`
@@ -225,8 +229,8 @@ const exportCpuAndMemory = (amounts: LiveResources): Tree => ({
 })
 
 /**
- * Keeps an explicit policy even if it matches the default. Removing it would change the task spec and restart
- * the tasks.
+ * A restart policy is exported even if it equals Docker's default. Deploying a file without it would change
+ * the task spec and restart the tasks.
  */
 function exportRestartPolicy({ Spec }: LiveService): Tree | undefined {
   const policy = Spec.TaskTemplate.RestartPolicy
@@ -251,7 +255,7 @@ function exportUpdateConfig(config: LiveUpdateConfig | null | undefined): Tree |
   }
 }
 
-/** Options that Docker adds automatically. */
+/** Network driver options that Docker adds automatically. They are left out of the export. */
 const generatedOptions = ['com.docker.network.driver.overlay.vxlanid_list']
 
 /** Returns undefined if the service is only on the stack's default network. */
@@ -284,7 +288,9 @@ export function exportNetworks(
     : Object.fromEntries(uses.map((use) => [use.key, use.detail ?? null]))
 }
 
-/** Removes one occurrence of the service name, which every deploy adds as an alias. */
+/**
+ * Every deploy adds the service name as an alias, so one occurrence of that name is left out of the export.
+ */
 function exportAliases(aliases: readonly string[], key: string): readonly string[] {
   const index = aliases.lastIndexOf(key)
   return index === -1 ? aliases : aliases.toSpliced(index, 1)

@@ -68,7 +68,7 @@ const live = (change: Partial<LiveStack> = {}): LiveStack => ({
 
 const textOf = (stack: LiveStack): string => exportStack(stack).source.files[0]?.text ?? ''
 
-describe('a live stack', () => {
+describe('exporting a deployed stack', () => {
   it('omits default values', () => {
     const { source, notes } = exportStack(live())
     expect(source.files).toEqual([

@@ -11,10 +11,11 @@ import { formatStackFile } from './formatStackFile.ts'
 export const exportedFile = 'docker-compose.yml'
 
 /**
- * Returns the stack file and the files it refers to. The notes list settings that a stack file cannot
+ * Returns the stack file and the files it refers to. `notes` lists the settings that a stack file cannot
  * express.
- * Default values and stack name prefixes are omitted. The file uses format version 3.8, unless it needs a
- * newer one.
+ *
+ * Default values and stack name prefixes are omitted. The file uses format version 3.8, unless a key requires
+ * a newer version.
  */
 export function exportStack(live: LiveStack): {
   readonly source: StackSource
@@ -28,7 +29,7 @@ export function exportStack(live: LiveStack): {
     const tree = exportService(context, service, key)
     if (tree !== null) services[key] = tree
   }
-  // Unused secrets and configs still belong to the stack.
+  // Also export the stack's secrets and configs that no service uses.
   for (const kind of ['secrets', 'configs'] as const) {
     for (const { ID, Spec } of live[kind]) {
       if (live.stack !== null && Spec.Labels[namespaceLabel] === live.stack) {

@@ -1,4 +1,4 @@
-// Formats stack files so that the CLI parses every value back unchanged.
+// Writes stack files as YAML, quoted and escaped so that the Docker CLI reads back exactly the same values.
 import { Document, isMap, isScalar, isSeq, type Pair, visit } from 'yaml'
 
 /** Formats bytes in the largest binary unit that gives a whole number: `67108864` → `64M`. */
@@ -13,7 +13,7 @@ export function formatComposeBytes(bytes: number): string {
   return `${bytes}b`
 }
 
-/** Billionths of a CPU as a decimal number: `500000000` → `0.5`. */
+/** Formats billionths of a CPU as a number of CPUs: `500000000` → `0.5`. */
 export function formatNanoCpus(nano: number): string {
   const whole = Math.floor(nano / 1e9)
   const rest = String(nano % 1e9)
@@ -23,8 +23,8 @@ export function formatNanoCpus(nano: number): string {
 }
 
 /**
- * Returns a placeholder for a variable. `formatStackFile` escapes every `$`, and then replaces the
- * placeholders with variable references.
+ * Returns a placeholder that `formatStackFile` turns into `${name}`. A value cannot contain `${name}`
+ * directly, because `formatStackFile` escapes every `$`.
  */
 export const variablePlaceholder = (name: string): string => `…{${name}}`
 

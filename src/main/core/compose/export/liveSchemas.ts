@@ -1,4 +1,5 @@
-// Schemas for the Docker API fields that a stack file can express. Other fields pass through unvalidated.
+// Schemas for the fields of Docker API responses that the export reads. Other fields pass through
+// unvalidated.
 import { z } from 'zod'
 import { labelMap, list, text, numberOrZero } from '../../docker/fieldSchemas.ts'
 

@@ -1,6 +1,9 @@
 // Derives stack file keys from Docker object names.
 
-/** `shop_db` in the stack shop → `db`. Returns null if the name does not have the stack's prefix. */
+/**
+ * Turns `shop_db` into `db` if the stack is `shop`. Returns null if the name does not have the stack's
+ * prefix.
+ */
 export const stripStackPrefix = (stack: string | null, name: string): string | null =>
   stack !== null && name.startsWith(`${stack}_`) && name.length > stack.length + 1
     ? name.slice(stack.length + 1)
@@ -17,9 +20,9 @@ export class KeyAllocator {
   }
 
   /**
-   * @param name the object's name in Docker
-   * @param identity distinguishes objects that have the same name
-   * @param preferredKey used instead of the unprefixed name
+   * Returns the key for the Docker object called `name`. The key is based on `preferredKey`, or else on the
+   * name without its stack prefix. To give two objects with the same name separate keys, pass a different
+   * `identity`.
    */
   keyFor(name: string, identity: string = name, preferredKey?: string): string {
     const existing = this.#keys.get(identity)
@@ -34,8 +37,9 @@ export class KeyAllocator {
 }
 
 /**
- * Keys may contain only letters, digits, `.`, `_` and `-`. A leading dot would look like a path in a mount, so
- * `{{.Service.Name}}-{{.Task.Slot}}` becomes `Service.Name-Task.Slot`.
+ * Keys may contain only letters, digits, `.`, `_` and `-`. A leading dot is removed, because a mount would
+ * read it as a relative path. For example, `{{.Service.Name}}-{{.Task.Slot}}` becomes
+ * `Service.Name-Task.Slot`.
  */
 const sanitizeKey = (name: string): string =>
   name

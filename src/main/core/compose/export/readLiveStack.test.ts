@@ -1,4 +1,5 @@
-// Docker does not list the swarm-scoped `host` network and does not report the default address pool.
+// Covers two gaps in Docker's API: the network list omits the swarm-scoped `host` network, and the default
+// address pool is not reported.
 import { afterEach, expect, it } from 'vitest'
 import { fakeEngine, type FakeEngine } from '../../../../testing/engine/fakeEngine.ts'
 import { exportLive } from './readLiveStack.ts'
@@ -21,7 +22,7 @@ const service = {
   },
 }
 
-it('exports an unlisted network by name, as external', async () => {
+it('exports a network that is missing from the network list as external, by name', async () => {
   fake = await fakeEngine(({ path }) => {
     const responses: Readonly<Record<string, unknown>> = {
       '/services': [service],

@@ -31,8 +31,8 @@ const swarmPools = z.looseObject({
 
 /**
  * Returns the stack file and notes about the settings that it cannot express.
- * Reads /services, /networks, /networks/{id} (for unlisted networks), /secrets, /configs and /swarm.
- * Throws `engine.notFound` or any other Docker error.
+ * Reads /services, /networks, /secrets, /configs and /swarm. Networks that /networks omits are fetched by ID.
+ * Throws `engine.notFound` if the stack or service does not exist. Other Docker errors are passed on.
  */
 export async function exportLive(
   engine: Engine,
@@ -46,7 +46,7 @@ export async function exportLive(
     notes: [
       ...(options.service !== undefined && live.stack !== null
         ? [
-            `This service belongs to the stack ${live.stack}. Deploying the file under that name changes only this service.`,
+            `This service belongs to the stack ${live.stack}. Deploying the file under the same stack name changes only this service.`,
           ]
         : []),
       ...notes,

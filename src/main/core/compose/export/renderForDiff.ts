@@ -14,7 +14,8 @@ export function renderForDiff(
     deployed: LiveStack['secrets'],
   ): LiveStack['secrets'] => [
     ...declared.map(({ name, body }) => liveFileObject.parse({ ID: name, Spec: { ...body, Name: name } })),
-    // Keep external objects so that references resolve. The stack's own objects come only from the files.
+    // Keep deployed objects from outside the stack, because the files may refer to them as external. Objects
+    // that belong to the stack are taken only from the files.
     ...deployed.filter(
       ({ Spec }) => !belongsToStack(Spec.Labels, live) && !declared.some(({ name }) => name === Spec.Name),
     ),

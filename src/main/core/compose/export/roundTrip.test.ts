@@ -1,5 +1,5 @@
-// Treats the requests recorded for each sample file as deployed objects, and exports those objects.
-// Deploying the exported file must produce the same requests.
+// Round-trip test: the API requests recorded for each sample file are treated as a deployed stack and
+// exported. Deploying the exported file must produce the same requests again.
 import { describe, expect, it } from 'vitest'
 import { corpusFiles, folders, golden } from '../../../../testing/compose/corpus/goldens.ts'
 import { outcomeOf } from '../../../../testing/compose/corpus/corpusSource.ts'
@@ -19,7 +19,7 @@ describe.each(folders)('the corpus %s', (folder) => {
   })
 })
 
-/** Keys the stored specs by name. Skips secret creation, because secret values cannot be exported. */
+/** Maps each object's name to its spec. Secrets are skipped, because their values cannot be exported. */
 const normalize = (requests: readonly RecordedRequest[]): unknown =>
   Object.fromEntries(
     requests

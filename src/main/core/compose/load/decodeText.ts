@@ -10,7 +10,9 @@ const MAX_FILE_CHARS = 1_000_000
 export const bytesOf = (file: StackFile): Uint8Array =>
   file.encoding === 'base64' ? Buffer.from(file.text, 'base64') : Buffer.from(file.text, 'utf8')
 
-/** Reports a problem and returns null if the file is not text. Do not set `allowUtf16` for env files. */
+/**
+ * Reports a problem and returns null if the file is too large or is not text. Env files must not be UTF-16.
+ */
 export function decodeText(file: StackFile, problems: Problems, allowUtf16 = false): SourceText | null {
   if (file.text.length > MAX_FILE_CHARS * (file.encoding === 'base64' ? 4 / 3 : 1)) {
     const size = (file.text.length / 1e6).toFixed(1)

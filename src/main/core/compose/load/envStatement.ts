@@ -10,13 +10,13 @@ export interface EnvStatement {
   /** Null for comments and for lines that Compose would reject. */
   readonly name: string | null
   /**
-   * The value in stack file syntax. Null if the line has only a name, so that the value comes from the
-   * environment.
+   * The value, with literal dollar signs escaped as `$$`. Null if the line has only a name, in which case the
+   * value comes from the environment.
    */
   readonly value: string | null
   /** The offset of the end of the statement's last line. */
   readonly end: number
-  /** True if a quote is unclosed or unescaped inside the value. */
+  /** True if the value has no closing quote, or contains an unescaped quote. */
   readonly hasBadQuotes: boolean
 }
 
@@ -34,7 +34,7 @@ const quotedPatterns = {
   "'": /'([^'\\]*(?:\\[^][^'\\]*)*)'(?![^#\n]*["'])/y,
 }
 
-/** @param at the offset of the start of a line */
+/** Parses the statement that starts at `offset`, which must be the start of a line. */
 export function parseEnvStatement(
   text: string,
   at: number,
@@ -127,7 +127,7 @@ function applyOperator(value: string | undefined, form: string, operand: () => s
   return isSet || !form.endsWith('-') ? (value ?? '') : operand()
 }
 
-/** Finds the match for the brace that was opened before `from`. */
+/** Returns the offset of the `}` that closes the brace opened before `from`, or null if there is none. */
 function findClosingBrace(text: string, from: number): number | null {
   let depth = 1
   for (let at = from; at < text.length; at++) {

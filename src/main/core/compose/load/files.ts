@@ -8,7 +8,7 @@ export class Files {
   /** The absolute path that the project was imported from, if known. */
   readonly root: string | null
   readonly #byPath: ReadonlyMap<string, StackFile>
-  /** Paths of secret files whose content was not provided, because the deployed secret is kept. */
+  /** The paths of secret files that were left out on purpose, so that the deployed secret keeps its value. */
   readonly #kept: ReadonlySet<string>
   readonly #readsDotEnv: boolean
   readonly #missing = new Map<string, string>()
@@ -26,13 +26,13 @@ export class Files {
     return this.#byPath.get(cleanPath(path))
   }
 
-  /** Looks next to the first Compose file, then in the project root. */
+  /** The `.env` file next to the first Compose file, or else the one in the project root. */
   get dotEnv(): StackFile | undefined {
     if (!this.#readsDotEnv) return undefined
     return this.get(resolveInFolder(this.folder, '.env')) ?? this.get('.env')
   }
 
-  /** Looks up a referenced file and records it if it is missing. */
+  /** Looks up a file that a Compose file refers to. If it does not exist, it is added to `missing`. */
   resolve(path: string, neededBy: string): StackFile | undefined {
     const clean = this.#pathOf(path)
     this.#read.byOthers.add(clean)

@@ -7,8 +7,7 @@ import type { Variables } from './variables.ts'
 
 /**
  * Like `docker compose --profile`, keeps services that have no profile or a chosen profile (`*` matches all).
- * @param trees the files before interpolation, so that variables used only by excluded services can stay
- * unset
+ * Pass the trees before interpolation. Variables that only excluded services use then do not have to be set.
  */
 export function filterByProfile(
   trees: readonly MapTree[],

@@ -121,7 +121,7 @@ function interpolateLeaf(
           'variableNested',
           path,
           spanOf(leaf, issue.written),
-          'A variable inside another variable’s default is not substituted. It is used literally.',
+          'A variable inside another variable’s default is not substituted. The default is used exactly as written.',
           'Set the outer variable, or use a default without $.',
         )
         break

@@ -1,5 +1,5 @@
 // The first stage of loading: parses and interpolates Compose files of any version. Also used by `adaptStack`.
-// `rawTrees` are as written, and `trees` are interpolated.
+// `rawTrees` still contain their `${NAME}` references. In `trees`, the variables are substituted.
 import type { StackSource } from '../../../../shared/model/stack.ts'
 import { filterByProfile } from './filterByProfile.ts'
 import { decodeText } from './decodeText.ts'
@@ -31,7 +31,7 @@ export function loadFiles(source: StackSource): LoadedFiles {
         [],
         { file: path, line: 1, column: 1, endLine: 1, endColumn: 1 },
         `The stack file ${path} was not found.`,
-        'Add the file, or remove it from the list.',
+        'Add the file, or remove it from the list of stack files.',
       )
       continue
     }
@@ -63,7 +63,7 @@ function warnAboutIgnoredDotEnv(source: StackSource, variables: Variables, probl
   }
 }
 
-/** The explicitly set variables plus those from .env. */
+/** Returns the variables in `source.env`, together with the variables from the `.env` file. */
 export const variablesOf = (source: StackSource): Variables =>
   createLoadContext(source, new Problems()).variables
 
@@ -78,7 +78,7 @@ function createLoadContext(
   return { files, variables: new Variables(given, envFileOf(given, files, problems)) }
 }
 
-/** Parses `.env`. Its values can refer to explicitly set variables. */
+/** Parses `.env`. Its values can refer to the variables in `source.env`. */
 export const dotEnvOf = (source: StackSource): ReadonlyMap<string, string> =>
   envFileOf(source.env, new Files(source, null), new Problems())
 

@@ -1,4 +1,5 @@
-// Merges files as `docker stack deploy` does. Services are merged key by key, and other objects are replaced.
+// Merges files as `docker stack deploy` does. Services are merged key by key. A network, volume, secret or
+// config in a later file replaces the earlier definition entirely.
 import type { ComposeFile, ComposeService } from '../composeFile.ts'
 import { mergeService } from './serviceFields.ts'
 

@@ -3,7 +3,7 @@ import type { ComposeMount } from '../composeFile.ts'
 
 const propagations = ['rprivate', 'private', 'rshared', 'shared', 'rslave', 'slave']
 
-/** On failure, `fault` is a clause for use in an error message. */
+/** If the mount is invalid, `fault` gives the reason as part of a sentence, such as "it is empty". */
 export function parseMount(spec: string): ComposeMount | { readonly fault: string } {
   if (spec === '') return { fault: 'it is empty' }
   if (new TextEncoder().encode(spec).length <= 2) return { type: 'volume', target: spec }
@@ -46,7 +46,10 @@ const isLetter = (text: string): boolean => /^\p{L}$/u.test(text)
 const isPath = (source: string): boolean =>
   /^[./~]/.test(source) || (source.length > 1 && (source.startsWith('\\\\') || /^\p{L}:/u.test(source)))
 
-/** The CLI treats a UNC path as absolute only if it points inside a share. Named pipes are never absolute. */
+/**
+ * Follows the Docker CLI's rules for Windows paths: `\\server\share\dir` is absolute, but `\\server\share`
+ * and named pipes are not.
+ */
 export const isAbsolute = (path: string): boolean =>
   path.startsWith('/') ||
   /^[a-zA-Z]:[\\/]/.test(path) ||

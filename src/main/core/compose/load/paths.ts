@@ -1,6 +1,9 @@
 // Helpers for the paths of a stack's files, which always use forward slashes.
 
-/** `a/./b/../c` → `a/c`. An empty result becomes `.`. A relative path keeps its leading `..` segments. */
+/**
+ * Normalizes a path: `a/./b/../c` becomes `a/c`, and an empty path becomes `.`. Relative paths keep a leading
+ * `..`.
+ */
 export function cleanPath(path: string): string {
   const rooted = path.startsWith('/')
   const segments: string[] = []

@@ -4,7 +4,7 @@ import { placeOf, type Span } from './tree.ts'
 
 export type Path = readonly (string | number)[]
 
-/** For example `services.web.ports[0]`. */
+/** Returns a path such as `services.web.ports[0]`. */
 export function formatKeyPath(path: Path): string {
   let text = ''
   for (const part of path) {
@@ -51,7 +51,8 @@ export class Problems {
   ): void {
     if (this.#all.length >= MAX_PROBLEMS) return
     const place = where === null ? null : 'source' in where ? placeOf(where) : where
-    // An anchor's content is validated once per alias, but each problem is reported only once.
+    // A YAML anchor is validated again for each alias that refers to it, so skip problems that are already
+    // listed.
     const dedupeKey = `${code} ${place?.file} ${place?.line}:${place?.column} ${message}`
     if (this.#seen.has(dedupeKey)) return
     this.#seen.add(dedupeKey)

@@ -10,8 +10,8 @@ import { describeYamlError } from './yamlErrors.ts'
 const MAX_NESTING_DEPTH = 200
 
 /**
- * Characters that YAML forbids, although env files allow them. Those above code point 127 usually appear
- * when a dash or umlaut was encoded as UTF-8 twice.
+ * Control characters that YAML forbids. Env files may contain them. The non-ASCII characters in this set
+ * usually appear when a dash or umlaut was encoded as UTF-8 twice.
  */
 // oxlint-disable-next-line no-control-regex -- matching control characters is the purpose
 const forbiddenCharacters = /[\u0001-\u0008\u000B\u000C\u000E-\u001F\u007F-\u0084\u0086-\u009F\uFFFE\uFFFF]/
@@ -209,7 +209,7 @@ interface PasteArtifact {
   readonly hint: string
 }
 
-/** @param until the offset of the first parser error */
+/** `errorOffset` is the position of the first parser error. Lines after that position are not searched. */
 function findPasteArtifact(text: string, until: number): PasteArtifact | null {
   const fence = /^\s*(```|~~~)/.exec(text)
   if (fence !== null) {

@@ -1,4 +1,5 @@
-// Resolves plain scalars like the CLI's yaml.v3: `yes` is a string, `0440` is octal and `1_000` is a number.
+// Determines the type of unquoted YAML values in the same way as yaml.v3, the Docker CLI's parser. For
+// example, `yes` is a string, `0440` is an octal number and `1_000` is a number.
 import type { Leaf, Span } from './tree.ts'
 
 type ResolvedScalar = Pick<Leaf, 'value' | 'shown' | 'type' | 'legacyBoolean'>
@@ -19,7 +20,7 @@ const integerPatterns = [
 ]
 const date = /^(\d{4})-(\d{1,2})-(\d{1,2})(?:[Tt ]+(\d{1,2}):(\d{1,2}):(\d{1,2})(\.\d+)?(Z|[-+]\d\d:\d\d)?)?$/
 
-/** @param tag the tag without its `tag:yaml.org,2002:` prefix, or null if the scalar is untagged */
+/** `tag` is the YAML tag without its `tag:yaml.org,2002:` prefix, or null if the scalar has no tag. */
 export function plainLeaf(text: string, tag: string | null, span: Span): Leaf {
   return { kind: 'leaf', span, ...resolveTagged(text, tag) }
 }
@@ -82,7 +83,7 @@ function parseInteger(text: string): bigint | null {
     const found = form.exec(text)
     if (found === null) continue
     const [, sign, digits = ''] = found
-    // `089` is not valid octal, and Go does not parse it as a decimal integer either.
+    // Go reads a leading zero as octal, so a value such as `089` is not a valid integer.
     if (index === 3 && digits.length > 1 && digits.startsWith('0')) return null
     const value = BigInt(index === 2 && digits !== '0' ? `0o${digits.replace(/^0[oO]?/, '')}` : digits)
     return sign === '-' ? -value : value

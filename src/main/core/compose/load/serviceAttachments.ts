@@ -1,4 +1,4 @@
-// Reads a service's ports, mounts, networks, secrets and configs into the long syntax.
+// Parses a service's ports, mounts, networks, secrets and configs, and expands short syntax to long syntax.
 import { isIP } from 'node:net'
 import type {
   ComposePort,
@@ -141,7 +141,10 @@ function longMount(reader: ValueReader, tree: Tree, path: Path): ComposeMount {
   }
 }
 
-/** Makes a bind source absolute, based on the home folder or the stack file's folder. */
+/**
+ * Makes the source of a bind mount absolute. Expands `~`, and resolves relative paths from the stack file's
+ * folder.
+ */
 function resolveBindSource(
   reader: ValueReader,
   { files, lookup }: MountContext,
@@ -217,7 +220,7 @@ const serviceNetworkOf = (tree: Tree): ComposeNetworkUse => ({
   ...optionalField('ipv6_address', textOf(at(tree, 'ipv6_address'))),
 })
 
-// Short port syntax: `80`, `8080:80`, `9090-9092:80-82/udp`, `127.0.0.1:80:80`.
+// Parses the short port syntax: `80`, `8080:80`, `9090-9092:80-82/udp`, `127.0.0.1:80:80`.
 
 export type ParsedPorts =
   { readonly ports: readonly ComposePort[]; readonly address: string | null } | { readonly fault: string }
@@ -228,8 +231,8 @@ interface Range {
 }
 
 /**
- * Parses ports and sorts them as strings, like the Docker CLI. `address` is the host IP, or null for all
- * IPs. Swarm ignores that address.
+ * Expands port ranges and sorts the ports as strings, like the Docker CLI. `address` is the host IP in the
+ * mapping, which Swarm ignores. It is null if the mapping has no IP or a wildcard IP.
  */
 export function parsePorts(text: string): ParsedPorts {
   const [front = '', protocolText = ''] = text.split('/')

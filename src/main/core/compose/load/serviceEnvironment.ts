@@ -1,4 +1,5 @@
-// Builds a service's environment from env_file, then `environment`. Stack variables supply missing values.
+// Builds a service's environment from `env_file` and `environment`, which takes precedence. A variable that
+// is listed without a value gets its value from the stack's variables.
 import type { ComposeLocation } from '../../../../shared/model/stack.ts'
 import type { NullableMapping } from '../composeFile.ts'
 import { decodeText } from './decodeText.ts'
@@ -81,8 +82,8 @@ function warnAboutQuotes(problems: Problems, path: Path, where: Span | ComposeLo
 }
 
 /**
- * A variable that is listed without a value gets its value from the stack's variables. As in the Docker CLI,
- * the same applies to a variable with an empty value, except that `.env` is not used for it.
+ * A bare `KEY` gets its value from the stack's variables or from `.env`. As in the Docker CLI, an empty
+ * `KEY=` is also filled in from the stack's variables, but never from `.env`.
  */
 function mergeVariables(
   result: Record<string, string | null>,

@@ -1,5 +1,6 @@
-// Defines how each service key is read, merged across files and named in the Docker API. As in the CLI, an empty
-// value does not override a non-empty value unless noted.
+// Defines how each service key is read, how it is merged across files, and what it is called in the Docker
+// API. Merging follows the Docker CLI: for most keys, an empty value in a later file does not override an
+// earlier value.
 import { serviceKeys } from '../../../../shared/compose/serviceKeys.ts'
 import { shellWords } from '../../../../shared/text/shellWords.ts'
 import { formatDuration } from '../../../../shared/text/units.ts'
@@ -42,7 +43,9 @@ type Merge<T> = (base: T | undefined, override: T | undefined) => T | undefined
 interface FieldRule<T> {
   readonly read: (input: ReadContext) => T | undefined
   readonly merge: Merge<T>
-  /** The matching Docker API field. Omitted if the conversion needs more than a rename. */
+  /**
+   * The Docker API field that the value is copied to. Omitted for keys that have their own conversion code.
+   */
   readonly field?: string
   readonly sendIfEmpty?: boolean
   /** Converts the API value to stack file syntax. */
@@ -165,7 +168,7 @@ const mergeByKey =
     )
   }
 
-/** Unlike the other strategies, this lets an empty string override a value. */
+/** Merges two mappings key by key. A later value always wins, even if it is an empty string. */
 const mergeShallow = mergeIfBoth(<T extends object>(base: T, override: T): T => ({ ...base, ...override }))
 
 function mergeEnvironment(base: NullableMapping, override: NullableMapping): NullableMapping {
@@ -307,7 +310,8 @@ const serviceRules: FieldRules<Omit<ComposeService, 'name' | 'ignored'>> = {
   networks: { read: ({ tree }) => serviceNetworksOf(tree), merge: mergeIfBoth(mergeNetworks) },
   ports: {
     read: ({ reader, tree, path }) => portsOf(reader, tree, path),
-    // Keeps one entry per published port, regardless of protocol. An unset port counts as 0.
+    // As in the Docker CLI, merging keeps one entry per published port, even if the protocols differ. Entries
+    // without a published port all count as port 0.
     merge: mergeByKey(
       (item) => String(item.published),
       (item) => item.published,

@@ -1,11 +1,12 @@
-// Summarizes the files without contacting a cluster: problems, names, variables, profiles and missing files.
+// Summarizes a stack's files without contacting a cluster. The summary lists problems, object names,
+// variables, profiles and missing files.
 import type { StackCheck } from '../../../../shared/model/stack.ts'
 import type { ComposeFile } from '../composeFile.ts'
 import type { LoadedFiles } from './loadFiles.ts'
 import { textOf, textsOf } from './valueReader.ts'
 import { at, entriesOf, placeOf, type Tree } from './tree.ts'
 
-/** Summarizes the merged stack file. If loading failed, summarizes the YAML tree of each source file instead. */
+/** `file` is null if loading failed. The summary is then built from the YAML files that could be parsed. */
 export function buildStackCheck(
   loaded: LoadedFiles,
   file: ComposeFile | null,

@@ -1,5 +1,5 @@
-// Substitutes $A, ${A}, ${A:-b}, ${A-b}, ${A:?e}, ${A?e} and $$ with the CLI's rules. Also supports ${A:+c} and
-// ${A+c}, which only Compose accepts.
+// Substitutes $A, ${A}, ${A:-b}, ${A-b}, ${A:?e}, ${A?e} and $$ as `docker stack deploy` does. Also supports
+// ${A:+c} and ${A+c}, which Compose accepts but `docker stack deploy` rejects.
 import { assertNever } from '../../../../shared/errors.ts'
 import type { Lookup } from './variables.ts'
 
@@ -15,13 +15,17 @@ export interface Substitution {
   readonly uses: readonly VariableUse[]
   /** In order of appearance. */
   readonly issues: readonly TemplateIssue[]
-  /** The offset of the last valid variable, or -1. The CLI ignores errors before it. */
+  /**
+   * The offset of the last valid variable, or -1. The Docker CLI ignores errors that occur before this
+   * offset.
+   */
   readonly lastValidAt: number
 }
 
 /**
- * `foreign`: Compose accepts the syntax but the CLI does not.
- * `nested`: a default value contains another variable, which the CLI does not expand.
+ * A problem with a variable reference. `foreign` means that Compose accepts the syntax but
+ * `docker stack deploy` does not. `nested` means that a default value contains another variable, which is not
+ * expanded.
  */
 export type TemplateIssue =
   | { readonly kind: 'invalid'; readonly at: number; readonly near: string }
@@ -74,7 +78,7 @@ export function substitute(text: string, lookup: Lookup): Substitution {
   return { text: out, uses, issues, lastValidAt }
 }
 
-/** The text to quote in an error message. */
+/** Returns the start of an invalid variable reference, to quote in an error message. */
 const excerptAt = (text: string, at: number): string =>
   /^\$(?:\{[^}\n]*\}?|\S*)/.exec(text.slice(at, at + 24))?.[0] ?? '$'
 

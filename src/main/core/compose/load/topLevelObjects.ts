@@ -1,4 +1,4 @@
-// Reads the top-level networks, volumes, secrets and configs into the long syntax.
+// Parses the top-level `networks`, `volumes`, `secrets` and `configs` sections.
 import type { ComposeFileObject, ComposeNetwork, ComposeVolume, Mapping } from '../composeFile.ts'
 import { bytesOf } from './decodeText.ts'
 import type { Files } from './files.ts'
@@ -36,7 +36,7 @@ function readNameAndExternal(
         path,
         span,
         `The ${kind} ${name} has two names: ${explicitName} and ${externalName}.`,
-        'Keep the name key, and set “external: true”.',
+        'Remove external.name, keep the name key, and set “external: true”.',
       )
     } else {
       reader.problems.note(
@@ -129,8 +129,8 @@ function checkExternal(reader: ValueReader, name: string, tree: Tree, volume: Co
 
 /**
  * Reads secrets or configs, including the content of their files.
- * @param replaced the secrets or configs that a later Compose file redefines. Their content files are not
- * read and do not have to exist.
+ * `replaced` names the secrets or configs that a later Compose file redefines. The files that they refer to
+ * here are not read and do not have to exist.
  */
 export const fileObjectsOf = (
   reader: ValueReader,
@@ -159,7 +159,7 @@ export const fileObjectsOf = (
           [...path, 'file'],
           fileTree?.span ?? tree.span,
           `The ${kind} ${name} cannot have both a driver and a file.`,
-          'Keep one of them.',
+          'Remove either the driver key or the file key.',
         )
       }
       return object

@@ -1,5 +1,5 @@
-// A YAML file as plain data with source positions. Anchors and merge keys are resolved, so nodes can be shared
-// and a tree must never be mutated.
+// A YAML file as plain data with source positions. Never mutate a tree: aliases and merge keys are resolved
+// by sharing nodes, so one node can appear in several places.
 import { LineCounter } from 'yaml'
 import type { ComposeLocation } from '../../../../shared/model/stack.ts'
 
@@ -40,7 +40,10 @@ export interface Leaf {
   readonly kind: 'leaf'
   /** As in the CLI, an integer that is too large becomes a float. */
   readonly value: Value
-  /** The value as the CLI converts it to a string: `0440` is `288`, and `1.0` is `1`. */
+  /**
+   * The string that the Docker CLI makes of the value. For example, octal `0440` becomes `288`, and `1.0`
+   * becomes `1`.
+   */
   readonly shown: string
   /**
    * `time` is an unquoted date, which the Docker CLI does not treat as a string. `unknown` is an invalid value

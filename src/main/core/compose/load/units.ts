@@ -50,6 +50,6 @@ export function ramInBytes(text: string): number | null {
   return Number.isFinite(bytes) ? Math.trunc(bytes) : null
 }
 
-/** Accepts forms such as `2`, `-0.5` and `1e3`. Returns null otherwise. */
+/** Parses numbers such as `2`, `-0.5` and `1e3`. Returns null if the text is not a decimal number. */
 export const parseDecimal = (text: string): number | null =>
   /^[-+]?(?:\d+\.?\d*|\.\d+)(?:e[-+]?\d{1,2})?$/i.test(text) ? Number(text) : null

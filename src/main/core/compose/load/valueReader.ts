@@ -40,7 +40,7 @@ export const textOrTextsOf = (tree: Tree | undefined): readonly string[] | undef
   return result === undefined ? textsOf(tree) : [result]
 }
 
-/** Accepts a mapping or a list of `KEY=value`. A bare `KEY` is null. */
+/** Reads a mapping or a list of `KEY=value` items. A `KEY` without a value maps to null. */
 export function nullableMappingOf(tree: Tree | undefined): NullableMapping | undefined {
   if (tree === undefined || tree.kind === 'leaf') return undefined
   const found: Record<string, string | null> = {}
@@ -78,7 +78,7 @@ export class ValueReader {
     this.problems = problems
   }
 
-  /** Nanoseconds. */
+  /** Parses a duration such as `1m30s` and returns nanoseconds. */
   duration(tree: Tree | undefined, path: Path): number | undefined {
     const text = textOf(tree)
     if (text === undefined || tree === undefined) return undefined
@@ -94,7 +94,7 @@ export class ValueReader {
     return undefined
   }
 
-  /** Bytes. */
+  /** Parses a size such as `512M` and returns bytes. */
   size(tree: Tree | undefined, path: Path): number | undefined {
     const text = textOf(tree)
     if (text === undefined || tree === undefined) return undefined
@@ -119,7 +119,7 @@ export class ValueReader {
     return undefined
   }
 
-  /** A non-negative integer. Fractions are truncated, as in the CLI. */
+  /** Reads a non-negative integer. Fractions are truncated, as in the Docker CLI. */
   count(tree: Tree | undefined, path: Path, max = Number.MAX_VALUE): number | undefined {
     const value = numberOf(tree)
     if (value === undefined || tree === undefined) return undefined
@@ -139,7 +139,7 @@ export class ValueReader {
   }
 }
 
-/** The child of a mapping, with its path. */
+/** Returns the value of `key` and its key path, as arguments for a `ValueReader` method. */
 export const child = (tree: Tree | undefined, path: Path, key: string): readonly [Tree | undefined, Path] => [
   at(tree, key),
   [...path, key],

@@ -46,7 +46,7 @@ describe('a value in .env', () => {
     expect(read(text, { C: '4' }).values).toEqual({ A: '1', B: '14', C: '3' })
   })
 
-  it('gets a warning that does not reveal it if it refers to an unset variable', () => {
+  it('causes a warning if it refers to an unset variable, without revealing the value', () => {
     const { values, reported } = read('A=1\nPW=abc$hush\n')
     expect(values['PW']).toBe('abc')
     expect(reported).toEqual([

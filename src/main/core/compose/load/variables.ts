@@ -1,4 +1,4 @@
-// The variables used for interpolation. Explicitly set variables override variables from `.env`.
+// The variables used for interpolation. Variables that are set on the stack override variables from `.env`.
 import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
 import type { ComposeLocation, StackCheck } from '../../../../shared/model/stack.ts'
 import { escapeDollars, parseEnvStatement, type EscapedLookup } from './envStatement.ts'
@@ -61,7 +61,10 @@ export class Variables {
   }
 }
 
-/** Parses `.env` as Compose does. When expanding `$VAR`, explicitly set variables override earlier lines. */
+/**
+ * Parses `.env` as Compose does. A `$VAR` in a value is looked up in the stack's variables first, and then in
+ * the earlier lines of the file.
+ */
 export function readEnvFile(
   source: SourceText,
   given: Readonly<Record<string, string>>,

@@ -12,7 +12,10 @@ export interface FormatVersion {
   readonly place: ComposeLocation | null
 }
 
-/** Reports an unsupported version. A version that is not a string is reported later, by `validateTree`. */
+/**
+ * Reads the file's `version` and reports an error if it is unsupported. `validateTree` checks that it is a
+ * string.
+ */
 export function versionOf(tree: MapTree, problems: Problems): FormatVersion {
   const found = at(tree, 'version')
   const written = found?.kind === 'leaf' ? found.shown : ''
@@ -35,6 +38,6 @@ export function versionOf(tree: MapTree, problems: Problems): FormatVersion {
   return { written, minor: null, place }
 }
 
-/** The version as the CLI compares and prints it. */
+/** The Docker CLI treats a missing version and `3` as the latest 3.x version. */
 export const normalizeVersion = (written: string): string =>
   written === '' || written === '3' ? `3.${LATEST_MINOR_VERSION}` : written

@@ -1,4 +1,4 @@
-// Parses the first document in a YAML text and reproduces the quirks of the CLI's parser.
+// Parses the first document in a YAML file and reproduces the quirks of the Docker CLI's YAML parser.
 import { Composer, CST, type Document, Lexer, LineCounter, Parser, visit, type YAMLParseError } from 'yaml'
 
 export interface YamlDocument {
@@ -12,7 +12,8 @@ export interface YamlDocument {
 
 /** If `nulls` is true, null literals are parsed as null instead of strings. Throws if nesting is too deep. */
 export function parseYamlDocument(text: string, { nulls = false } = {}): YamlDocument {
-  // The failsafe schema keeps scalars as strings, so that they can be resolved with Go's rules later.
+  // The failsafe schema keeps all scalars as strings. scalars.ts later assigns their types as the Docker CLI
+  // does.
   const composer = new Composer({
     schema: 'failsafe',
     uniqueKeys: false,
@@ -22,7 +23,7 @@ export function parseYamlDocument(text: string, { nulls = false } = {}): YamlDoc
   const lines = new LineCounter()
   const documents = composer.compose(tokens(text, lines), true, text.length)
   const first = documents.next()
-  // Unreachable, because `compose` is called with forceDoc.
+  // This cannot happen: passing `true` (forceDoc) makes `compose` yield a document even for empty input.
   if (first.done === true) throw new Error('The YAML parser gave no document.')
   const second = documents.next()
   const document = first.value
@@ -48,15 +49,15 @@ const isUnspacedComment = ({ code, message }: YAMLParseError): boolean =>
 
 function* tokens(text: string, lines: LineCounter): Generator<CST.Token> {
   const parser = new Parser(lines.addNewLine)
-  // When fed individual lexemes, the parser does not report the start of the first line.
+  // `parser.next` never reports the start of the first line to the line counter, so add it here.
   lines.addNewLine(0)
   for (const lexeme of lexemes(text)) yield* parser.next(lexeme)
   yield* parser.end()
 }
 
 /**
- * For the CLI, the dashes in `[tar, -, -]` and the colon in `[a:, b]` are text, because no space follows them.
- * The `yaml` parser would read them as a block list item and a key.
+ * Tokenizes the text as the Docker CLI does. It reads the dashes in `[tar, -, -]` and the colon in `[a:, b]`
+ * as plain text, because no space follows them. The `yaml` package would read them as list items and a key.
  */
 function* lexemes(text: string): Generator<string> {
   const all = [...new Lexer().lex(text)]
@@ -81,8 +82,8 @@ function* lexemes(text: string): Generator<string> {
 }
 
 /**
- * Checks for a dash or colon that is plain text inside `[…]` or `{…}`. Returns the number of lexemes that
- * the text spans, or 0 if there is no such text.
+ * Checks whether the dash or colon at `index` is plain text, which is the case if a comma or bracket follows
+ * it directly. Returns the number of lexemes to consume, or 0 if the character is YAML syntax.
  */
 function lengthAsText(all: readonly string[], at: number): number {
   // Before a comma, the lexer emits an extra empty scalar.
@@ -91,8 +92,8 @@ function lengthAsText(all: readonly string[], at: number): number {
 }
 
 /**
- * A placeholder for \'. Valid input never contains U+0001. The placeholder is also two characters long, so
- * offsets stay correct.
+ * Stands in for `\'` during parsing, because the `yaml` package rejects that escape. Valid input never
+ * contains U+0001. Like the escape, the placeholder is two characters long, so source offsets stay correct.
  */
 const escapedQuote = "\u0001'"
 

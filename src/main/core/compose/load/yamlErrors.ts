@@ -44,7 +44,10 @@ const errorTexts: Readonly<Partial<Record<ErrorCode, ErrorText>>> = {
   ],
 }
 
-/** The parser also reports a delimiter as unclosed if a continuation line is not indented enough. */
+/**
+ * The parser reports an unclosed quote or bracket if a multiline value is not indented enough, so hints
+ * mention both.
+ */
 const indentHint = 'or use spaces to indent the continuation lines more than the key'
 
 export function describeYamlError(code: ErrorCode, message: string): ErrorText {

@@ -80,7 +80,7 @@ const nestedHints: Readonly<Record<string, Readonly<Record<string, string>>>> = 
   },
 }
 
-/** Returns null if the key is not valid at `path` in Compose either. */
+/** Returns a hint for a key that Compose supports but Swarm does not. Returns null for any other key. */
 export function composeOnlyKeyHint(path: readonly (string | number)[], key: string): string | null {
   return findHint(sectionOf(path), key)
 }

@@ -9,10 +9,10 @@ import { isAbsolute } from '../load/mountSpec.ts'
 import type { Path, Problems } from '../load/problems.ts'
 import type { Span } from '../load/tree.ts'
 
-/** The path is relative to the service or network. */
+/** `path` is the key path of the rejected setting within its service or network. */
 type Rejection = readonly [path: Path, message: string, hint: string]
 
-/** @param spanAt returns the position of a path or its closest ancestor */
+/** `spanAt` returns the source position of a key path, or of the closest parent key that exists. */
 export function warnAboutDaemonRejections(
   file: ComposeFile,
   spanAt: (path: Path) => Span | null,
@@ -46,7 +46,7 @@ export function warnAboutDaemonRejections(
         [
           ['driver'],
           `The network ${name} uses the single-host ${driver} driver, so Swarm will reject services that use it.`,
-          'Set driver to overlay, or remove it.',
+          'Set driver to overlay, or remove the driver key.',
         ],
       ],
     )
@@ -152,7 +152,11 @@ function* checkMounts({ name, volumes = [] }: ComposeService): Generator<Rejecti
   const targets = new Set<string>()
   for (const [index, { type, target = '' }] of volumes.entries()) {
     if (targets.has(target)) {
-      yield [['volumes', index], `Swarm will reject ${name}: it mounts ${target} twice.`, 'Keep one of them.']
+      yield [
+        ['volumes', index],
+        `Swarm will reject ${name}: it mounts ${target} twice.`,
+        'Remove one of the two mounts.',
+      ]
     } else if (type !== 'npipe' && !isAbsolute(target)) {
       yield [
         ['volumes', index],

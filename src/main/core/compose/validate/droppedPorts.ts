@@ -1,9 +1,10 @@
-// Like `docker stack deploy`, merging keeps one entry per published port. This warns about the dropped entries.
+// Like `docker stack deploy`, Swarmdeck keeps only one entry per published port when it merges files. This
+// check warns about the entries that are lost.
 import type { ComposeFile, ComposePort } from '../composeFile.ts'
 import type { Path, Problems } from '../load/problems.ts'
 import type { Span } from '../load/tree.ts'
 
-/** @param files the files before merging */
+/** Compares the ports in the original `files` with the ports that are left in `merged`. */
 export function warnAboutDroppedPorts(
   files: readonly ComposeFile[],
   merged: ComposeFile,

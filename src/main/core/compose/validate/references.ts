@@ -4,7 +4,7 @@ import type { Path, Problems } from '../load/problems.ts'
 import type { Span } from '../load/tree.ts'
 import { findClosest } from './suggest.ts'
 
-/** @param spanAt returns the position of a path, or null if it is unknown */
+/** `spanAt` returns the source position of a key path, or null if no file contains that key. */
 export function checkReferences(
   file: ComposeFile,
   spanAt: (path: Path) => Span | null,
@@ -27,7 +27,7 @@ export function checkReferences(
         spanAt(path),
         `The service ${service.name} has no image.`,
         service.ignored.includes('build')
-          ? 'Adapt the file to build the image on a node and push it to a registry.'
+          ? 'Adapt the file to Swarm. You can then build the image on a node and push it to a registry.'
           : 'Set the image key. Swarm does not build images.',
       )
     }

@@ -1,6 +1,6 @@
 // Finds "Did you mean" suggestions for typos.
 
-/** Returns null if no known word is close enough. */
+/** Returns the candidate that is most similar to `word`, or null if none is close enough. */
 export function findClosest(word: string, known: readonly string[]): string | null {
   const normalize = (text: string): string => text.toLowerCase().replaceAll(/[-_\s]/g, '')
   if (word.length > 60) return null
@@ -17,7 +17,7 @@ export function findClosest(word: string, known: readonly string[]): string | nu
   return best
 }
 
-/** Counts insertions, deletions, substitutions and transpositions. */
+/** The number of character insertions, deletions, substitutions and swaps that turn `a` into `b`. */
 function editDistance(a: string, b: string): number {
   const width = b.length + 1
   const rows: number[][] = [Array.from({ length: width }, (_, index) => index)]

@@ -1,4 +1,5 @@
-// Checks a node's type against the schema and builds the messages for mismatches.
+// Checks the type of a YAML value against the stack file schema, and builds the error messages for wrong
+// types.
 import {
   joinWithOr,
   type ScalarShape,
@@ -9,7 +10,7 @@ import { assertNever } from '../../../../shared/errors.ts'
 import { type Path, formatKeyPath } from '../load/problems.ts'
 import type { Leaf, Tree } from '../load/tree.ts'
 
-/** A shallow check. Children are validated separately. */
+/** Checks only the value's own type. The items of a list or mapping are validated separately. */
 export function matchesShape(tree: Tree, shape: Shape): boolean {
   switch (shape.kind) {
     case 'list':
@@ -56,7 +57,7 @@ export const describeLeaf = ({ type, shown }: Leaf): string =>
           ? 'a date'
           : `the number ${shown}`
 
-/** `services.web.ports[0]` → `ports[0]` */
+/** Shortens a key path for use in a message: `services.web.ports[0]` becomes `ports[0]`. */
 export function nameOf(path: Path): string {
   const at = path.findLastIndex((part) => typeof part === 'string')
   return at === -1 ? 'The file' : formatKeyPath(path.slice(at))

@@ -21,7 +21,7 @@ export interface ValidationResult {
   readonly composeOnlyCount: number
 }
 
-/** @param minor the x in version 3.x */
+/** Validates the file against file format version 3.`minor`. */
 export function validateTree(tree: MapTree, minor: number, problems: Problems): ValidationResult {
   const checker = new Checker(minor, problems)
   checker.check(tree, composeShape, [])
@@ -247,7 +247,7 @@ class Checker {
   }
 }
 
-/** Returns the same string for equivalent nodes. */
+/** Serializes a value so that duplicates can be detected. The order of mapping keys does not matter. */
 function canonical(tree: Tree): string {
   switch (tree.kind) {
     case 'leaf':

@@ -1,5 +1,6 @@
 // Swarm cannot build images, so `build` is replaced with the name of an image to build and push first.
-// The file keeps its variables, but the reported build settings are interpolated for the Docker API.
+// Variables stay as written in the adapted file. They are expanded in the build settings that the adaptation
+// reports, because those settings are sent to the Docker API.
 import type { Adaptation } from '../../../../../shared/model/stack.ts'
 import { substitute } from '../../load/substituteVariables.ts'
 import type { Lookup } from '../../load/variables.ts'
@@ -21,8 +22,8 @@ import {
 export function recordBuildContext({ node, service, stack }: RuleContext): void {
   if (!hasKey(node, 'build')) return
   const { context } = recordOf(plainOf(valueOf(node, 'build')))
-  const supportedBuildKeys = stack.buildContexts.get(service ?? '')
-  if (typeof context === 'string' || supportedBuildKeys === undefined) {
+  const recordedContext = stack.buildContexts.get(service ?? '')
+  if (typeof context === 'string' || recordedContext === undefined) {
     const path = expandPath({ stack }, typeof context === 'string' ? context : '.')
     stack.buildContexts.set(service ?? '', toProjectPath({ stack }, path))
   }
@@ -61,7 +62,7 @@ export function adaptBuild(context: RuleContext): void {
   const name = imageName(text)
   const pair = pairOf(node, 'build')
   if (imageDefinition === undefined && pair !== undefined) {
-    // Replace the key in place, so that the image stays at the top of the service.
+    // Turn the `build` entry into the `image` entry, so that it keeps its position in the file.
     pair.key = plainScalar('image')
     pair.value = plainScalar(name)
   } else {
@@ -72,7 +73,7 @@ export function adaptBuild(context: RuleContext): void {
   }
 }
 
-/** Later files override build settings and add to the arguments. */
+/** Settings in `override` replace the settings in `base`, except for build arguments, which are combined. */
 function mergeBuilds(base: PlainValue, override: PlainValue): PlainValue {
   const [before, after] = [recordOf(base), recordOf(override)]
   return { ...before, ...after, args: [...argList(before['args']), ...argList(after['args'])] }
@@ -87,7 +88,6 @@ function argList(args: PlainValue = null): readonly PlainValue[] {
   return Object.entries(args).map(([key, value]) => (typeof value === 'string' ? `${key}=${value}` : key))
 }
 
-/** The `build` keys that Swarmdeck supports. */
 const supportedBuildKeys = new Set(['context', 'dockerfile', 'dockerfile_inline', 'target', 'args'])
 
 function describeIgnoredKeys(config: PlainValue): string {
@@ -110,7 +110,8 @@ function buildOf(config: PlainValue, image: string, lookup: Lookup): Adaptation[
   return {
     image: expand(image),
     context: text('context') ?? '.',
-    // Use a distinct name, because the folder may also contain a Dockerfile.
+    // An inline Dockerfile gets a different file name, because the build context may contain a Dockerfile
+    // too.
     dockerfile: inline === null ? (text('dockerfile') ?? 'Dockerfile') : 'Dockerfile.inline',
     ...(inline === null ? {} : { inline }),
     target: text('target'),

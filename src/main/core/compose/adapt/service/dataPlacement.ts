@@ -1,5 +1,5 @@
-// A task that moves to another node finds its local volumes empty. These rules therefore pin each service with
-// volumes to one node, unless the volumes are on a network share.
+// A task that moves to another node finds its local volumes empty. These rules therefore add a placement
+// constraint that keeps the service on one node, unless its volumes are on a network share.
 import { isMap } from 'yaml'
 import { expandVariables, definitionsOf, type RuleContext } from '../ruleContext.ts'
 import { mapIn, seqIn, textIn, textOf, textsOf, valueOf } from '../yamlNodes.ts'
@@ -10,14 +10,14 @@ const id = 'deploy.placement.data'
 
 interface VolumeUser {
   readonly context: RuleContext
-  /** Node-local volumes only. */
+  /** The service's volumes, except for volumes on a network share. */
   readonly volumes: readonly string[]
 }
 
 /** Services that share volumes, directly or transitively. */
 interface Group {
   readonly users: readonly VolumeUser[]
-  /** Once one service is pinned, the others default to the same node. */
+  /** The first node chosen for a service in this group. The other services default to the same node. */
   hostname: string | null
 }
 
@@ -68,7 +68,8 @@ function pin({ context, volumes }: VolumeUser, group: Group, index: number): voi
   const volumesLabel =
     listed.length === 1 ? `the volume ${listed[0] ?? ''}` : `the volumes ${listed.join(', ')}`
   const nodes = nodesFor(group, stack)
-  // Assign groups round-robin. Prefer workers, because a full disk on a manager can stop the cluster.
+  // Spread the groups of services across the nodes round-robin. Prefer workers, because a full disk on a
+  // manager can stop the cluster.
   const workers = nodes.filter((name) => !stack.managers.includes(name))
   const preferred = workers.length > 0 ? workers : nodes
   const { on, way, text } = context.propose({

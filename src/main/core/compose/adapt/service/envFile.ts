@@ -20,7 +20,7 @@ import {
 } from '../yamlNodes.ts'
 
 export function adaptEnvFile(context: RuleContext): void {
-  values(context)
+  adaptEnvValues(context)
   adaptLongSyntax(context)
 }
 
@@ -29,7 +29,10 @@ const copyHeader = '# For docker stack deploy: all that follows the = is the val
 
 interface EnvFileCopy {
   readonly item: unknown
-  /** `original` and `written` are paths as they appear in the service. `path` is relative to the project root. */
+  /**
+   * The path of the original env file, as the service refers to it. `written` is the path of the copy in the
+   * same form, and `path` is the path of the copy relative to the project root.
+   */
   readonly original: string
   readonly written: string
   readonly path: string
@@ -37,10 +40,11 @@ interface EnvFileCopy {
 }
 
 /**
- * Compose strips quotes and comments from env files, and interpolates variables. `docker stack deploy` reads
- * each line literally.
+ * Compose strips quotes and comments from env files and interpolates variables, but `docker stack deploy`
+ * reads each line literally. This rule gives the service a copy of the env file with the values already
+ * resolved.
  */
-function values(context: RuleContext): void {
+function adaptEnvValues(context: RuleContext): void {
   const { node, stack } = context
   const entry = valueOf(node, 'env_file')
   const state: EnvState = { values: new Map(), unresolved: new Map() }
@@ -72,7 +76,7 @@ function values(context: RuleContext): void {
     effect: 'changed',
     title: `${copies.map(({ original }) => original).join(', ')} becomes ${copies.map(({ written }) => written).join(', ')}, with the values as Compose would read them`,
     reason: `Swarm reads each line literally. Quotes and comments would become part of the value, and variables would not be substituted.${multilineNames === '' ? '' : ` ${multilineWarning}`}`,
-    hint: `Make any future changes in the copy too.${unresolved.length === 0 ? '' : ` Values that use stack variables move to the environment section: ${unresolved.map(([name]) => name).join(', ')}.`}`,
+    hint: `If you edit the original env file later, make the same change in the copy.${unresolved.length === 0 ? '' : ` Values that use stack variables move to the environment section: ${unresolved.map(([name]) => name).join(', ')}.`}`,
   })
   if (!on) return
   for (const { item, written, path, text } of copies) {
@@ -122,7 +126,10 @@ function environmentOf({ node }: RuleContext): ReadonlyMap<string, string | null
   )
 }
 
-/** Keeps stack variables as `${NAME}` references, because their values may be secret or change later. */
+/**
+ * Looks up variables that are defined outside the service's env files. Values from `.env` are inlined. Other
+ * stack variables stay `${NAME}` references, because their values may be secret or change later.
+ */
 function createExternalLookup(
   { stack }: RuleContext,
   environment: ReadonlyMap<string, string | null>,
@@ -194,7 +201,7 @@ interface RewrittenEnv {
   readonly multiline: readonly string[]
 }
 
-/** @param externalLookup takes precedence over values set earlier in the env files */
+/** If a variable is defined both by `externalLookup` and earlier in an env file, `externalLookup` wins. */
 function rewriteEnv(
   text: string,
   { values, unresolved }: EnvState,
@@ -233,7 +240,10 @@ function rewriteEnv(
   }
   return { text: lines.map((line) => `${line}\n`).join(''), differs, multiline }
 
-  /** Returns null if the value cannot be written as one literal line. */
+  /**
+   * Records the variable and returns its `NAME=value` line, or null if the value needs variables or several
+   * lines.
+   */
   function set(name: string, value: string): string | null {
     values.set(name, value)
     unresolved.delete(name)

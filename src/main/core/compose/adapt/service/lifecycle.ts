@@ -53,7 +53,7 @@ function adaptDependsOn(context: RuleContext): void {
   const hints = [
     ...(healthy.length > 0
       ? [
-          `Swarm sends no traffic to ${joinNames(healthy)} while unhealthy. Make this service retry until it can connect.`,
+          `Swarm sends no traffic to ${joinNames(healthy)} until the health checks pass. Make this service retry until it can connect.`,
         ]
       : []),
     ...(completed.length > 0
@@ -66,7 +66,7 @@ function adaptDependsOn(context: RuleContext): void {
     title: `depends_on is dropped: the service starts at the same time as ${joinNames(names)}`,
     reason:
       'Swarm starts all services at once and restarts tasks that fail. It also ignores start order when it reschedules tasks.',
-    hint: hints.join(' ') || 'A task that exits because a dependency is not ready is restarted.',
+    hint: hints.join(' ') || 'If a task exits because a dependency is not ready, Swarm restarts the task.',
     switchable: Array.isArray(value),
   })
   if (on) dropKey(node, 'depends_on')
@@ -182,7 +182,7 @@ function adaptScale(context: RuleContext): void {
   if (!isAlreadySet) setKey(ensureMap(node, 'deploy'), 'replicas', plainScalar(count))
 }
 
-/** `db`, `db and cache`, `db, cache and queue` */
+/** Joins names for use in a sentence, for example "db, cache and queue". */
 export function joinNames(names: readonly string[]): string {
   if (names.length < 2) return names.join('')
   return `${names.slice(0, -1).join(', ')} and ${names.at(-1) ?? ''}`

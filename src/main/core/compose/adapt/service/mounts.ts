@@ -92,7 +92,7 @@ function reportAbsoluteBind(context: RuleContext, { source }: Mount, item: unkno
   })
 }
 
-/** Stack files need the size in bytes and reject `size: 64m`. */
+/** Converts a size such as `64m` to bytes, as stack files require. Returns true if the size was converted. */
 function adaptTmpfsSize(context: RuleContext, item: YAMLMap, index: number): boolean {
   const tmpfs = valueOf(item, 'tmpfs')
   if (!isMap(tmpfs)) return false
@@ -112,7 +112,7 @@ function adaptTmpfsSize(context: RuleContext, item: YAMLMap, index: number): boo
   return true
 }
 
-/** `volume_driver` is a version 2 key. It applies to the service's named volumes that have no driver. */
+/** In Compose file format 2, `volume_driver` sets the default driver for the service's named volumes. */
 function adaptVolumeDriver(context: RuleContext): void {
   const { node } = context
   const driver = textIn(node, 'volume_driver')
@@ -156,7 +156,7 @@ function adaptDockerSocket(context: RuleContext): void {
     title: 'The service is placed on managers because it uses the Docker socket',
     reason:
       'The service mounts docker.sock, and only managers can provide information about services and nodes. The socket gives root access to the swarm, so avoid exposing this service.',
-    hint: 'If this is an agent that should run on every node, set deploy.mode to global. The constraint is then omitted.',
+    hint: 'If this is an agent that should run on every node, set deploy.mode to global. Global services are not restricted to managers.',
     at: item,
   })
   if (on) addConstraint(node, 'node.role == manager')
@@ -184,7 +184,7 @@ function reportGlobalSocket(context: RuleContext, item: unknown): void {
 
 function adaptMemoryMounts(context: RuleContext): void {
   adaptShmSize(context)
-  tmpfs(context)
+  adaptTmpfs(context)
 }
 
 function adaptShmSize(context: RuleContext): void {
@@ -203,7 +203,7 @@ function adaptShmSize(context: RuleContext): void {
   if (bytes !== null) addMount(node, '/dev/shm', bytes)
 }
 
-function tmpfs(context: RuleContext): void {
+function adaptTmpfs(context: RuleContext): void {
   const { node } = context
   if (!hasKey(node, 'tmpfs')) return
   const value = valueOf(node, 'tmpfs')
@@ -249,7 +249,7 @@ function parseTmpfs(context: RuleContext, text: string): TmpfsMount {
   return { target, bytes, unsupported }
 }
 
-/** Docker rejects two mounts with the same target, so an existing mount wins. */
+/** Adds nothing if `target` is already mounted, because Docker rejects two mounts with the same target. */
 function addMount(node: YAMLMap, target: string, bytes: number | null): void {
   const mounts = seqIn(node, 'volumes') ?? list([])
   if (mounts.items.map(targetOf).includes(targetOf(plainScalar(target)))) return

@@ -170,7 +170,10 @@ const isVpn = ({ stack }: RuleContext, name: string): boolean =>
     return /NET_ADMIN|\/dev\/net\/tun|vpn|gluetun|wireguard|tailscale/i.test(settings)
   })
 
-/** The service stays stopped until the user opts in, so that traffic never bypasses the VPN unnoticed. */
+/**
+ * In Swarm, a service cannot share the network of a VPN container. The service is scaled to 0 by default, so
+ * that its traffic never bypasses the VPN without the user's consent.
+ */
 function adaptVpnClient(context: RuleContext, key: string, vpn: string): void {
   const { node, stack } = context
   const { on, way } = context.propose({
@@ -243,7 +246,9 @@ function adaptLinks(context: RuleContext): void {
   }
 }
 
-/** Keeps the name as a network alias, because variables or config files may refer to it. */
+/**
+ * Keeps the container name as a network alias, because variables or config files may use it as a hostname.
+ */
 function adaptContainerName(context: RuleContext): void {
   const { node, service } = context
   if (!hasKey(node, 'container_name')) return
@@ -262,7 +267,10 @@ function adaptContainerName(context: RuleContext): void {
   if (isReachable) addAlias(context, name)
 }
 
-/** Also checks `network_mode`, because later files have not been adapted yet. */
+/**
+ * Whether the service uses the `host` or `none` network. An adapted file lists that network under `networks`.
+ * A file that has not been adapted yet still has `network_mode`.
+ */
 const isOnNodeNetwork = ({ node }: RuleContext): boolean =>
   networksOf(node).some((name) => ['node_host', 'node_none'].includes(name)) ||
   ['host', 'none'].includes(textIn(node, 'network_mode') ?? '')
@@ -283,7 +291,7 @@ function addAlias(context: RuleContext, alias: string): void {
   }
   for (const name of names) {
     const attached = definitions.filter(({ node }) => networksOf(node).includes(name))
-    // The aliases come from the last file that sets options for this network.
+    // Add the alias to the last file that sets options for this network, because that file wins the merge.
     const part = attached.findLast(({ node }) => mapIn(node, 'networks', name) !== null) ?? attached.at(-1)
     if (part === undefined) continue
     addAliasOn(part.node, name, alias)

@@ -1,7 +1,6 @@
 import type { YAMLMap } from 'yaml'
 import { list, quoted, seqIn, setKey, ensureMap, plainScalar } from '../yamlNodes.ts'
 
-/** Adds to `deploy.placement.constraints`. */
 export function addConstraint(node: YAMLMap, constraint: string): void {
   const placement = ensureMap(node, 'deploy', 'placement')
   const constraints = seqIn(placement, 'constraints') ?? list([])

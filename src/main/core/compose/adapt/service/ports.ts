@@ -9,10 +9,12 @@ const everywhere = { id: 'everywhere', label: 'Publish on all addresses of every
 const internalOnly = { id: 'inside', label: 'Do not publish (only other services can connect)' }
 const databaseReason = `If the port is published, ${lowerFirst(DATABASE_PORT_RISK)}`
 
-/** Matches a separating colon, but not those in `${PORT:-80}` or `[::1]`. */
+/**
+ * Matches the colons between the parts of a port mapping, but not a colon inside `${PORT:-80}` or `[::1]`.
+ */
 const colon = /:(?![^{]*\})(?![^[]*\])/
 
-/** Scalars created by adaptation rules have no `type`. */
+/** Scalars created by adaptation rules have no `type`, and count as unquoted. */
 const isQuoted = (value: unknown): boolean => isScalar(value) && (value.type ?? 'PLAIN') !== 'PLAIN'
 
 /** Returns the adapted port, or an empty list if it is removed. */
@@ -83,7 +85,7 @@ export function adaptPort(context: RuleContext, item: unknown, index: number): r
 }
 
 /**
- * Splits a port mapping at its colons. Variables are expanded only if their value contains a colon, as in
+ * Splits a port mapping at its colons. Variables are expanded only if that reveals a host address, as in
  * `${WEB:-127.0.0.1:8080}:80`.
  */
 function splitPort(context: RuleContext, text: string): readonly string[] {

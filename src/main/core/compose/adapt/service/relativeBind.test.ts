@@ -16,7 +16,7 @@ const adaptMount = (keys: string, mount: string, files: Files = {}, choices: Ada
   }
 }
 
-describe('mounted source code of a service with a build', () => {
+describe('source code that is mounted into a service with a build section', () => {
   it.each([
     ['build: ./frontend', './frontend:/app'],
     ['build: { context: frontend }', './frontend/src:/app/src:ro'],
@@ -32,7 +32,7 @@ describe('mounted source code of a service with a build', () => {
     expect(uses).toEqual({})
   })
 
-  it('can still be mounted by choice', () => {
+  it('stays mounted if the user chooses so', () => {
     const choices = { 'services.web.volumes.0': { way: 'local' } }
     expect(adaptMount('build: .', '.:/code', {}, choices).uses.volumes).toEqual(['data:/code'])
   })

@@ -22,8 +22,8 @@ import {
 import { resolveMount, parseMount, targetOf, type Mount } from './parseMount.ts'
 
 /**
- * Removes mounts that a later file overrides. Normally, the last mount for a target wins when files are
- * merged. But if that mount is converted to a config, it no longer overrides the earlier mount.
+ * Removes mounts that a later file overrides. Merging normally does this, because the last mount for a target
+ * wins. But if one of the two mounts is converted to a config, the merge would keep both.
  */
 export function dropOverriddenMounts(context: RuleContext): void {
   const { node } = context
@@ -31,7 +31,7 @@ export function dropOverriddenMounts(context: RuleContext): void {
   const definitions = definitionsOf(context)
   const later = definitions.slice(definitions.indexOf(context) + 1)
   if (mounts === null || later.length === 0) return
-  const kept = mounts.items.filter((item, index) => {
+  const remainingMounts = mounts.items.filter((item, index) => {
     const overrides = (each: unknown): boolean =>
       targetOf(each) === targetOf(item) && (isRelativeBind(context, each) || isRelativeBind(context, item))
     const override = later.findLast(
@@ -49,8 +49,8 @@ export function dropOverriddenMounts(context: RuleContext): void {
     })
     return false
   })
-  if (kept.length === 0) dropKey(node, 'volumes')
-  else mounts.items = kept
+  if (remainingMounts.length === 0) dropKey(node, 'volumes')
+  else mounts.items = remainingMounts
 }
 
 const isRelativeBind = (context: RuleContext, item: unknown): boolean =>
@@ -70,7 +70,9 @@ const writableFilePattern = /(^|\/)acme\.json$/
 const nonCodePattern =
   /(^|\/)(etc|conf(ig)?(\.d)?|settings|[^/]*data|var\/lib|logs?|uploads?|media|storage|backups?|certs?|secrets?|acme\.json|[^/]*\.(db|sqlite3?))(\/|$)/i
 
-/** Returns the path relative to the service's build context, or null if it is outside. */
+/**
+ * Makes the path relative to the service's build context. Returns null if the path is outside the context.
+ */
 function pathInBuild({ stack, service }: RuleContext, projectPath: string): string | null {
   const context = stack.buildContexts.get(service ?? '')
   if (projectPath === context) return ''
@@ -145,7 +147,7 @@ export function adaptRelativeBind(
     at: item,
   })
   if (!choice.on) return [item]
-  // Do not reuse this choice for other services, whose images may not contain the files.
+  // Return before the choice is recorded for other services, because their images may not contain the files.
   if (choice.way === 'out') return []
   if (previous === undefined) context.stack.mounted.set(path, { way: choice.way, volume: null })
   const entered = (choice.text ?? '').trim()
@@ -187,7 +189,10 @@ export function adaptRelativeBind(
   return [plainScalar(`${name}:${target}${readOnly}`)]
 }
 
-/** Lists the mounted files. For the project root, omits Compose and env files to avoid exposing them. */
+/**
+ * Lists the stack's files at or under `projectPath`. If the project root is mounted, Compose files and env
+ * files are left out, so that their contents are not exposed to the container.
+ */
 function filesIn({ stack }: RuleContext, projectPath: string): readonly StackFile[] {
   const files = [...stack.files.values()]
   if (projectPath !== '.')
@@ -208,7 +213,7 @@ function bindHint(option: string | null, kept: string): string {
     return 'Choose another option if the application writes to this path or the Dockerfile does not copy it.'
   if (option === 'configs')
     return kept.includes('secret')
-      ? 'These are read-only copies of the current files. A secret is readable only by root or by the numeric user set on the service. For another user, set uid on the secret.'
+      ? 'These are read-only copies of the current files. A secret is readable only by root or by the numeric user set on the service. To let another user read the secret, set its uid in the service’s secrets section.'
       : 'Configs are read-only copies of the current files.'
   if (option === 'bind')
     return 'Enter an absolute path, and create it on every node that can run the service.'
@@ -242,8 +247,8 @@ const areSecrets = (files: readonly StackFile[]): boolean =>
   files.length > 0 && files.every((file) => kindOf(file) === 'secrets')
 
 /**
- * Returns false if the folder contains Compose files. Such a folder is the project folder, and storing it in
- * the swarm would expose its `.env` file.
+ * Whether the files can be stored as configs and secrets. A folder that contains one of the stack's Compose
+ * files is refused: it is the project folder, and storing it in the swarm would expose its `.env` file.
  */
 const canStoreInSwarm = ({ stack }: RuleContext, files: readonly StackFile[]): boolean =>
   files.length > 0 &&
@@ -253,7 +258,7 @@ const canStoreInSwarm = ({ stack }: RuleContext, files: readonly StackFile[]): b
     return size > 0 && size <= MAX_BYTES[kindOf(file)] && !stack.compose.includes(file.path)
   })
 
-/** For example `a config` or `3 configs and a secret`. */
+/** Returns a phrase such as "a config" or "3 configs and a secret". */
 function describeFileObjects(files: readonly StackFile[]): string {
   const secrets = files.filter((file) => kindOf(file) === 'secrets').length
   const formatCount = (count: number, word: string): readonly string[] =>

@@ -59,7 +59,7 @@ function moveResource(
   )
 }
 
-/** `cpus` equals cpu_quota divided by cpu_period. */
+/** Converts `cpu_quota` and `cpu_period` to a `cpus` limit, which is the quota divided by the period. */
 function adaptCpuQuota(context: RuleContext): void {
   const { node } = context
   const key = ['cpu_quota', 'cpu_period'].find((each) => hasKey(node, each))

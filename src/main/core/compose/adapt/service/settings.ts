@@ -83,7 +83,7 @@ function adaptLegacyLogging(context: RuleContext): void {
   context.propose({
     key: driver === null ? 'log_opt' : 'log_driver',
     effect: 'changed',
-    title: 'log_driver and log_opt become logging',
+    title: 'log_driver and log_opt move to the logging section',
     reason: 'These keys are from version 1 of the Compose file format.',
     switchable: false,
   })
@@ -135,7 +135,7 @@ function inlineLabelFile(context: RuleContext): void {
   context.propose({
     key: 'label_file',
     effect: 'changed',
-    title: 'label_file becomes labels',
+    title: 'The labels from label_file move to the labels section',
     reason: 'Stack files do not support this key.',
     switchable: false,
   })
@@ -245,7 +245,7 @@ function adaptTraefikProvider(context: RuleContext): void {
   }
 }
 
-/** @param label a mapping entry or a list item */
+/** Accepts both label syntaxes: a `key: value` mapping entry and a `key=value` list item. */
 function isProxyLabel(label: unknown): boolean {
   const name = isPair(label) ? textOf(label.key) : textOf(label)?.split('=', 1)[0]
   return /^(traefik|caddy|com\.dnsdock|shepherd|swarmpit|prometheus)([._]|$)/.test(name ?? '')

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { adapt, dataOf, sourceOf, stackOf } from '../../../../../testing/compose/adaptedFixture.ts'
 
-/** Returns the mounts of `web` after it inherits from `db`. */
+/** Returns the adapted mounts of `web`, which uses `volumes_from` to inherit the mounts of `db`. */
 const inheritedMounts = (from: string, mounts: readonly string[], own: readonly string[] = []): unknown => {
   const [db, web] = [mounts, own].map((each) => JSON.stringify(each))
   const text = `services:

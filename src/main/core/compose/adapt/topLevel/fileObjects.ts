@@ -1,4 +1,5 @@
-// Converts inline and variable-based secrets and configs. Stacks support only files and external objects.
+// Converts secrets and configs that are defined with `content` or `environment`. Stack files support only
+// `file` and `external` for them.
 import { mayBeSecret } from '../../../../../shared/access/mayBeSecret.ts'
 import { dotEnvOf } from '../../load/loadFiles.ts'
 import { substitute } from '../../load/substituteVariables.ts'
@@ -10,7 +11,7 @@ import { dropKey, hasKey, setKey, textIn, plainScalar } from '../yamlNodes.ts'
 
 export function adaptFileObject(context: RuleContext, kind: 'secrets' | 'configs', name: string): void {
   rebaseFile(context)
-  if (hasKey(context.node, 'content')) content(context, kind, name)
+  if (hasKey(context.node, 'content')) adaptInlineContent(context, kind, name)
   if (hasKey(context.node, 'environment')) adaptEnvironmentSource(context, kind, name)
 }
 
@@ -22,7 +23,7 @@ function rebaseFile(context: RuleContext): void {
   context.markChanged()
 }
 
-function content(context: RuleContext, kind: 'secrets' | 'configs', name: string): void {
+function adaptInlineContent(context: RuleContext, kind: 'secrets' | 'configs', name: string): void {
   const { node } = context
   const { text, filled, unresolved } = interpolateContent(context, textIn(node, 'content') ?? '')
   const path = uniquePath(context, `${kind}/${nameFromPath(name)}`)
@@ -34,11 +35,13 @@ function content(context: RuleContext, kind: 'secrets' | 'configs', name: string
     hint: [
       ...(filled.size === 0
         ? []
-        : [`The file contains the current values of ${[...filled].join(', ')}. Update it if they change.`]),
+        : [
+            `The file contains the current values of ${[...filled].join(', ')}. If the values change, update the file.`,
+          ]),
       ...(unresolved.size === 0
         ? []
         : [
-            `These variables were not substituted: ${[...unresolved].join(', ')}. The value is not set or may be a secret from the stack’s variables. Enter it in the file manually.`,
+            `These variables were not substituted: ${[...unresolved].join(', ')}. They are not set, or they are stack variables that may be secret. Enter their values in the file manually.`,
           ]),
     ].join(' '),
     switchable: false,
@@ -69,7 +72,7 @@ function interpolateContent(
       const known = stack.lookup(name)
       return known === undefined
         ? fallback === null
-        : // The main process masks a hidden value as `${NAME}`.
+        : // If a variable's value is hidden, the main process passes `${NAME}` in place of the value.
           known === `\${${name}}` || (inFile.get(name) !== known && mayBeSecret(name, known))
     })
     const isNested = raw.includes('{', 2)

@@ -1,4 +1,4 @@
-// Adapts the root of a file: the project name and version 1 services.
+// Adapts the top level of a Compose file: removes `name` and converts the layout of file format version 1.
 import { isMap, Pair, YAMLMap } from 'yaml'
 import type { RuleContext } from '../ruleContext.ts'
 import { dropKey, hasKey, textIn, plainScalar } from '../yamlNodes.ts'

@@ -1,4 +1,5 @@
-// Replaces `include` with merged files, preserving their relative paths and variables.
+// Stack files do not support `include`, so the included files are added to the list of files to merge. Their
+// relative paths and variables keep their meaning.
 import { isMap, isSeq, visit } from 'yaml'
 import { mayBeSecret } from '../../../../../shared/access/mayBeSecret.ts'
 import { dotEnvOf } from '../../load/loadFiles.ts'
@@ -14,7 +15,7 @@ interface Inclusion {
   readonly envFiles: readonly string[]
 }
 
-/** @param base the base folder of the including file */
+/** Parses an `include` section. Its paths are resolved against the folder `base`. */
 function inclusionsOf(value: unknown, base: string): readonly Inclusion[] {
   return (isSeq(value) ? value.items : [value]).flatMap((item) => {
     const pathsAt = (key: string): readonly string[] =>
@@ -50,8 +51,9 @@ function variablesFor(
 }
 
 /**
- * Stacks have no per-file variables. This function therefore writes each variable's value into the included
- * file as a default: `${NAME:-value}`. Secret values are skipped.
+ * In Compose, an included file can have its own variables, but a stack has one set of variables for all
+ * files. Each value is therefore written into the included file as a default: `${NAME:-value}`. Secrets are
+ * skipped.
  */
 export function inlineIncludedVariables(context: RuleContext): void {
   const { file, stack, node } = context
@@ -94,7 +96,10 @@ export function inlineIncludedVariables(context: RuleContext): void {
   })
 }
 
-/** Writes the value as the variable's default, so that the loader still converts it to the expected type. */
+/**
+ * Writes `${NAME:-value}` instead of the plain value, because the loader converts strings to numbers and
+ * booleans only as part of interpolation.
+ */
 function withDefault(raw: string, name: string, value: string): string {
   const isAlternative = /^\$\{\w+:?\+/.test(raw)
   if (isAlternative || /[$}]/.test(value)) return substitute(raw, () => value).text.replaceAll('$', '$$$$')
@@ -144,7 +149,7 @@ export function adaptInclude(context: RuleContext): void {
   })
   const at = stack.compose.indexOf(file.path)
   const added = paths.filter((path) => stack.files.has(path) && !stack.compose.includes(path))
-  // Insert after the including file, because the first file in the list determines the base folder.
+  // Included files must not come first, because relative paths are resolved against the first file's folder.
   stack.compose.splice(at + 1, 0, ...added)
   for (const { paths: includedPaths, folder, envFiles } of inclusions) {
     warnMissingEnvFiles(

@@ -25,7 +25,7 @@ export function adaptNetwork(context: RuleContext, name: string): void {
       reason: `A ${driver} network is limited to one host.`,
       hint: driver.endsWith('vlan')
         ? 'Create a config-only network on each node, create a swarm-scoped network from it, and declare that network as external.'
-        : `Declare it as an external network named ${driver}.`,
+        : `Declare the network as an external network named ${driver}.`,
     })
     if (on) {
       setKey(node, 'driver', plainScalar('overlay'))

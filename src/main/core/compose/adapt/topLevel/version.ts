@@ -13,7 +13,7 @@ export function adaptVersions(
   for (const file of files) adaptVersion(file, needed, isChanged)
 }
 
-/** The lowest 3.x version, starting at 3.8, that supports all of the service's keys. */
+/** Returns the x of the lowest file format 3.x that supports all of the service's keys. The minimum is 8. */
 function requiredMinorVersion({ node }: RuleContext): number {
   const uses = mapIn(node, 'networks')?.items ?? []
   if (uses.some(({ value }) => isMap(value) && hasKey(value, 'driver_opts'))) return 13

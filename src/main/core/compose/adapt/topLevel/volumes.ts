@@ -4,7 +4,10 @@ import { expandVariables, expandPath, type RuleContext } from '../ruleContext.ts
 import { passwordHint, findSavedShare, shareVolume, shareChoices } from '../shares.ts'
 import { dropKey, hasKey, mapIn, setKey, textIn, ensureMap, plainScalar } from '../yamlNodes.ts'
 
-/** Skips volumes that are external or have a driver, unless they bind a relative folder. */
+/**
+ * Asks where the volume should be stored. External volumes and volumes with driver settings are left
+ * unchanged, unless their `driver_opts` bind a relative folder.
+ */
 export function adaptVolume(context: RuleContext, name: string): void {
   const { node, stack } = context
   const folder = boundFolder(context)
@@ -42,7 +45,7 @@ export function adaptVolume(context: RuleContext, name: string): void {
         ? 'Enter the server and path, such as nas.example.com:/export/data.'
         : choice.way === 'cifs'
           ? 'Enter the share, such as //nas.example.com/data for guest access, or //user@nas.example.com/data with the password in the variable SHARE_PASSWORD.'
-          : 'Pin the services that use this volume to one node (deploy.placement.constraints). Otherwise, they lose access to their data when they move.'
+          : 'Pin the services that use this volume to one node (deploy.placement.constraints). Otherwise, a service that moves to another node loses access to its data.'
     },
     ways: [
       { id: 'local', label: 'A volume on each node' },
