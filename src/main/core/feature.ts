@@ -10,16 +10,22 @@ export interface Feature {
   /** The helpers that this feature makes available to all actions. */
   readonly tools?: (connection: ActionTools['connection'], caller: Caller) => Partial<ActionTools>
   /**
-   * Starts the background jobs. Several processes can share a data folder, but only one of them holds the
-   * lease. Each job must therefore check `lease`.
-   * @returns a function that stops them
+   * Starts the background jobs. Several Swarmdeck processes can share a data folder, and only the process that
+   * holds the lease may run jobs. Each job must therefore check `lease` before it runs.
+   * @returns a function that stops the jobs
    */
   readonly background?: (lease: Lease) => () => void
-  /** Called at shutdown, after operations have stopped. Connections stay open until this resolves or times out. */
+  /**
+   * Called at shutdown, after operations have stopped. Connections stay open until this resolves or times
+   * out.
+   */
   readonly close?: () => void | Promise<unknown>
 }
 
-/** Intersects the `Key` property of all features, so that a missing handler, action or tool is a compile error. */
+/**
+ * The intersection of one property (`Key`) across all features. It turns a handler, action or tool that no
+ * feature provides into a compile error.
+ */
 type Merged<Features, Key extends keyof Feature> = Features extends readonly [infer First, ...infer Rest]
   ? (First extends Record<Key, infer Value> ? Result<Value> : unknown) & Merged<Rest, Key>
   : unknown

@@ -1,11 +1,11 @@
 export interface LateBinding<T> {
-  /** Throws until `set` has been called, so do not call it during construction. */
+  /** Throws until `set` has been called, so do not call `get` while the two objects are still being created. */
   readonly get: () => T
-  /** @returns the value */
+  /** Stores the value and returns it. */
   readonly set: (value: T) => T
 }
 
-/** A reference to a value that is created later, for two objects that call each other at run time. */
+/** Holds a value that is created later. Use it to break a circular dependency between two objects. */
 export function lateBinding<T extends object>(name: string): LateBinding<T> {
   let bound: T | undefined
   return {

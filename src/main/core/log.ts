@@ -1,4 +1,5 @@
-// The application log: JSON lines in the data folder. Fields with names such as `password` or `token` are redacted.
+// The application log: JSON lines in the data folder. Fields with names such as `password` or `token` are
+// redacted.
 // Never log user input.
 import { appendFileSync, mkdirSync, renameSync, statSync } from 'node:fs'
 import { join } from 'node:path'

@@ -22,7 +22,7 @@ describe.skipIf(!canStartLab)('going offline, on the lab', () => {
     await lab.down()
   })
 
-  it('keeps live connections, notifies once about dead ones and reconnects afterward', async () => {
+  it('keeps working connections, notifies once about broken connections and reconnects when back online', async () => {
     const client = localClient(contract, app.handlers, app.context.caller)
     const { rules } = await client.alerts.rules(undefined)
     for (const rule of rules)
@@ -55,7 +55,7 @@ describe.skipIf(!canStartLab)('going offline, on the lab', () => {
     expect(notices).toMatchObject([{ connectionId: null, title: expect.stringContaining('offline') }])
     expect(app.status()).toMatchObject({ openAlerts: 0, monitoredClusters: 2 })
 
-    // Online again, but the clusters are still unreachable: that is an outage.
+    // This computer is online again. The clusters are still unreachable, so each now raises an outage alert.
     isOnline = true
     await eventually(() => expect(app.status().openAlerts).toBe(2))
     await lab.lab('heal', 'node1')

@@ -20,9 +20,12 @@ function needsNetwork(endpoint: Endpoint): boolean {
   return !LOOPBACK.test(bareHost(firstHop.host))
 }
 
-/** Marks a network error as caused by being offline (see `isOffline`). Call only if this computer is offline. */
+/**
+ * Rewrites a network error to say that this computer is offline, and sets `details.offline` for `isOffline`.
+ * Other errors are returned unchanged. The caller must first check that this computer is offline.
+ */
 export function attributeToOffline(error: AppError, endpoint: Endpoint): AppError {
-  // A host that refuses a connection is reachable.
+  // If the host refused the connection, the network works, so being offline is not the cause.
   const isNetworkError = NETWORK_ERRORS.has(error.code) && error.details?.['reason'] !== 'refused'
   if (!isNetworkError || !needsNetwork(endpoint)) return error
   return new AppError(error.code, `This computer is offline. ${error.message}`, {

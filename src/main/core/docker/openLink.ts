@@ -13,7 +13,7 @@ import { openTlsConnection } from './tlsTransport.ts'
 /**
  * Connects, authenticates, locates the engine and negotiates the API version.
  * Takes at most 9 s, not counting the time the user spends answering prompts.
- * @throws AppError the underlying failure or `timeout`; the signal's reason if the caller aborted
+ * @throws AppError if connecting fails or times out. If the caller aborts, the signal's reason is thrown.
  */
 export async function openLink(
   endpoint: Endpoint,
@@ -27,7 +27,7 @@ export async function openLink(
 }
 
 /**
- * Like openLink, but opens only SSH, for a server that may not have Docker.
+ * Like `openLink`, but opens only the SSH connection, so it also works for a server without Docker.
  * @throws AppError ssh.*, timeout
  */
 export function openSshLink(
@@ -55,7 +55,8 @@ async function open(
     case 'ssh':
       return openSsh(endpoint, secrets, deps, attempt)
     case 'demo': {
-      // On a busy computer, simulating a thousand services can exceed the attempt timeout.
+      // Pause the connection timeout, because a demo with a thousand services can take longer than the
+      // timeout to start on a busy computer.
       const demo = await attempt.withTimeoutPaused(() =>
         deps.startDemo({ nodes: endpoint.nodes, services: endpoint.services }),
       )

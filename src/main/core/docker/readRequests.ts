@@ -25,7 +25,7 @@ const DEFAULT_TIMEOUT_MS = 25_000
 
 /**
  * Sends a GET request and returns the unvalidated JSON response.
- * @throws AppError `engine.notFound` naming `about`, `swarm.*`, `timeout`, `cancelled`, or any code from toAppError
+ * @throws AppError `engine.notFound`, `swarm.*`, `timeout`, `cancelled`, or any code from `toAppError`
  */
 export async function requestJson(
   engine: Engine,
@@ -42,8 +42,8 @@ export async function requestJson(
 
 /**
  * Requests a potentially long list and yields its unvalidated items in batches as they arrive.
- * @param repeated compares the response with the previous one. If they match, no items are yielded.
- * @throws the same errors as requestJson; `timeout` if Docker stops sending data
+ * @param comparer compares the response with the previous response. If they match, no items are yielded.
+ * @throws the same errors as `requestJson`, including `timeout` if Docker stops sending data mid-response
  */
 export async function requestItems(
   engine: Engine,
@@ -92,7 +92,7 @@ export async function requestItems(
 
 /**
  * Sends a GET request and returns the body as a stream. The caller must destroy the stream or abort.
- * @throws the same errors as requestJson, until the response starts
+ * @throws the same errors as `requestJson` if the request fails before the response starts
  */
 export async function requestStream(
   engine: Engine,
@@ -120,7 +120,8 @@ function dial(
       {
         path: `${request.path}?`,
         method: 'GET',
-        // Pass a copy: docker-modem deletes keys from its options. Without options, the `?` stays in the path.
+        // Pass a copy, because docker-modem deletes keys from this object. Pass it even if the query is
+        // empty. Otherwise, docker-modem leaves the trailing `?` in the path.
         options: { ...request.query },
         abortSignal: signal,
         isStream,

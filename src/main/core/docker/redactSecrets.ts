@@ -36,7 +36,10 @@ function redactValue(value: unknown): unknown {
   return value
 }
 
-/** Throws `input.invalid` for a redacted token or key, such as one copied from an operation's details. */
+/**
+ * Throws `input.invalid` if the token or key has been redacted. This happens if the user copies the value
+ * from the details of an operation, which show only its prefix.
+ */
 export function assertNotRedacted(secret: string, field: 'joinToken' | 'key'): void {
   if (!secret.includes('…')) return
   throw new AppError('input.invalid', 'This value was shortened for display. Enter the full value.', {

@@ -13,7 +13,9 @@ export class ResponseComparer {
     this.#previous = previous
   }
 
-  /** Returns the chunks that need parsing. The list is empty as long as the response matches the previous one. */
+  /**
+   * Returns the chunks that need parsing. The list is empty as long as the response matches the previous one.
+   */
   add(chunk: Buffer): readonly Buffer[] {
     if (this.#chunks !== null) {
       this.#chunks.push(chunk)
@@ -27,8 +29,8 @@ export class ResponseComparer {
   }
 
   /**
-   * Returns any bytes that still need parsing. There are such bytes if the response matched the previous one
-   * but ended earlier.
+   * Call when the response has ended. If the response was only a prefix of the previous response, `add` has
+   * held back all of its bytes, so they are returned here for parsing.
    */
   end(): readonly Buffer[] {
     return this.#chunks !== null || this.isSame ? [] : this.#markChanged()

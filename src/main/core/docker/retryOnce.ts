@@ -1,6 +1,6 @@
 /**
- * Retries once if the connection breaks. The peer may have closed a keep-alive socket, for example when Docker
- * restarted, and only the next request detects that (RFC 9110, 9.2.2).
+ * Retries the request once if the connection breaks (RFC 9110, 9.2.2). The server may have closed an idle
+ * keep-alive socket, for example when Docker restarted. The client notices only when it reuses the socket.
  * @param request must have no side effects
  */
 import { toAppError } from './toAppError.ts'

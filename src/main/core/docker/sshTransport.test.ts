@@ -196,7 +196,7 @@ describe('a server with several host keys', () => {
     )
     expect(found).toMatchObject({ via: 'ssh-stream', swarm: 'locked', nodeName: 'fake' })
   })
-  it('is accepted if any key matches the pin', async () => {
+  it('is accepted if any key matches the pinned fingerprint', async () => {
     const server = await serve({ keys: ['ed25519', 'ecdsa'], login, engine: new FakeEngine(handshake) })
     for (const line of server.hostKeys) {
       const target = to(server, { ...interactive, hostKey: pin(line) })
@@ -205,7 +205,7 @@ describe('a server with several host keys', () => {
       )
     }
   })
-  it('is accepted if another saved connection pins any of its keys', async () => {
+  it('is accepted if another saved connection has pinned the fingerprint of any of its keys', async () => {
     const server = await serve({ keys: ['ed25519', 'ecdsa'], login, engine: new FakeEngine(handshake) })
     for (const line of server.hostKeys) {
       const pinnedElsewhere = (host: string, port: number): string[] =>
@@ -235,7 +235,7 @@ describe('a server with several host keys', () => {
     await trustHostKey(known, deps)
     expect(await testWithPin(pin(server.hostKeys[0]))).toMatchObject({ code: 'ssh.hostKeyChanged' })
   })
-  it('is rejected if no key matches the pin', async () => {
+  it('is rejected if no key matches the pinned fingerprint', async () => {
     const server = await serve({ keys: ['ed25519', 'ecdsa'], login })
     expect(
       await getConnectError(to(server, { ...interactive, hostKey: `SHA256:${'A'.repeat(43)}` })),
@@ -360,7 +360,7 @@ describe('a non-SSH server', () => {
       message: expect.stringContaining('it responded with "HTTP/1.1 400 Bad Request"'),
     })
   })
-  it('is quoted and not retried immediately when it blocks this address', async () => {
+  it('has its message included in the error, and is not retried immediately, if it blocks this address', async () => {
     onTestFinished(startFastClock())
     expect(await getConnectError(await startTcpServer('Not allowed at this time\r\n'))).toMatchObject({
       message: expect.stringContaining('it responded with "Not allowed at this time"'),

@@ -16,7 +16,7 @@ export interface CommandResult {
 }
 
 const MAX_OUTPUT_CHARS = 64 * 1024
-/** How long sshd may keep counting a session after it has closed. */
+/** How long sshd may keep counting a closed session toward its MaxSessions limit. */
 const SESSION_RELEASE_MS = 2000
 
 /** A handle to an SSH session that may be shared with other handles. */
@@ -36,7 +36,8 @@ export class SshLink {
 
   /**
    * Connects, verifies the host key of every hop and authenticates.
-   * @throws AppError ssh.* (details.hop is 0 for the target, 1… for jump hosts), or the reason of `attempt.signal`
+   * @throws AppError `ssh.*` if a host fails. `details.hop` identifies that host: 0 is the target, and jump
+   * hosts are numbered from 1. If `attempt.signal` aborts, its reason is thrown.
    */
   static async open(
     endpoint: SshEndpoint,
@@ -44,7 +45,7 @@ export class SshLink {
     deps: TransportDeps,
     attempt: Attempt,
   ): Promise<SshLink> {
-    // Imported on first use to keep ssh2 out of startup.
+    // Imported on first use, so that loading ssh2 does not slow down startup.
     const { openChain } = await import('../ssh/sshChain.ts')
     return new SshLink(await openChain(endpoint, secrets, deps, attempt))
   }
@@ -60,8 +61,8 @@ export class SshLink {
   }
 
   /**
-   * True if the SSH connection is shared and cannot forward sockets. Its callers then compete for the 10
-   * sessions that sshd allows (MaxSessions).
+   * True if the SSH connection is shared and has not forwarded a Unix socket. Without forwarding, each Docker
+   * request runs as a command, so all callers compete for the 10 sessions that sshd allows (MaxSessions).
    */
   get competesForSessions(): boolean {
     return this.#session.isShared && !this.#session.forwardsSockets
@@ -93,8 +94,8 @@ export class SshLink {
   }
 
   /**
-   * Starts a command, which counts against MaxSessions (10 by default) until its channel closes. sshd frees the
-   * slot slightly later, so a rejected channel is retried for two seconds.
+   * Starts a command, which counts toward sshd's MaxSessions limit (10 by default) until its channel closes.
+   * sshd is slow to release closed sessions, so if it refuses the command, this retries for two seconds.
    */
   async exec(command: string, signal: AbortSignal): Promise<Channel> {
     return this.#track(await retryWhileRefused(() => this.#session.client.exec(command, signal), signal))

@@ -1,6 +1,6 @@
 /**
  * Converts a request error to an AppError, replacing Docker's message if it is verbose or vague.
- * @param about names the object, for example `service web`
+ * @param subject names the requested object in the message, for example `service web`
  */
 import { AppError } from '../../../shared/errors.ts'
 import { toAppError } from './toAppError.ts'

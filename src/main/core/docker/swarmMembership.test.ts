@@ -176,7 +176,7 @@ describe('membership requests', () => {
     expect(JSON.stringify(failure)).not.toContain(token)
   })
 
-  it('redacts tokens and keys that Docker echoes from the error and its cause', async () => {
+  it('removes join tokens and unlock keys from a Docker error and from its cause', async () => {
     const key = 'SWMKEY-1-YwJ7uMPaCUHcYkHrwqEuvhMfNIlBDZTwKSCbr+sfR3c'
     const dockerMessage = `cannot use ${token} or ${key}`
     const options = { remoteAddrs: ['10.0.0.9:2377'], joinToken: token, limitMs: 1 }

@@ -1,4 +1,5 @@
-// Creates, joins and leaves a swarm. These requests go to the server's own engine, which may not be in a swarm.
+// Creates, joins and leaves a swarm. These requests go directly to Docker on the affected server, not to a
+// manager, because that server may not be part of a swarm.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Availability } from '../../../shared/model/node.ts'
@@ -37,7 +38,7 @@ export interface JoinOptions {
   readonly listenAddr?: string | undefined
   readonly dataPathAddr?: string | undefined
   readonly availability?: Availability | undefined
-  /** The overall timeout. Docker responds after at most 20 s and continues joining in the background. */
+  /** Timeout for the whole join. Docker responds within 20 s but may continue joining in the background. */
   readonly limitMs?: number
 }
 
@@ -82,7 +83,7 @@ const infoRecord = z.object({
 const tokensRecord = z.object({ JoinTokens: z.object({ Worker: text, Manager: text }).nullish() })
 
 /**
- * GET /info.
+ * Reads the engine's swarm status from `GET /info`.
  * @throws AppError `link.lost`, `docker.*`, `timeout`, `cancelled`
  */
 export async function readMembership(engine: Engine, signal: AbortSignal): Promise<SwarmMembership> {
@@ -104,7 +105,8 @@ export async function readMembership(engine: Engine, signal: AbortSignal): Promi
 
 /**
  * Creates a swarm with this engine as its first manager (POST /swarm/init) and returns the node ID.
- * @throws AppError `swarm.already`; `engine.invalid` if the address does not belong to this server
+ * @throws AppError `swarm.already` if the engine is already in a swarm, or `engine.invalid` if the address
+ * does not belong to this server
  */
 export async function initSwarm(engine: Engine, options: InitOptions, signal: AbortSignal): Promise<string> {
   const pools = options.defaultAddrPool ?? []
@@ -140,7 +142,8 @@ export async function initSwarm(engine: Engine, options: InitOptions, signal: Ab
 /**
  * Joins a swarm, waits until the node is active and returns the node ID. After a failed join, the engine
  * stays in the `pending` or `error` state. It must leave the swarm with `force` before it can try again.
- * @throws AppError `swarm.already`, `swarm.tokenRefused`, `timeout`; `docker.unreachable` if no manager responds
+ * @throws AppError `docker.unreachable` if no manager responds. Also throws `swarm.already`,
+ * `swarm.tokenRefused` or `timeout`.
  */
 export async function joinSwarm(engine: Engine, options: JoinOptions, signal: AbortSignal): Promise<string> {
   const limitMs = options.limitMs ?? JOIN_TIMEOUT_MS
@@ -202,7 +205,7 @@ export function createJoinTimeoutError({ name, error }: SwarmMembership, limitMs
 /**
  * Sends POST /swarm/leave, and also succeeds if the engine is not in a swarm. The swarm lists the node as down
  * until a manager removes it.
- * @throws AppError `swarm.lastManager`, `swarm.quorumAtRisk` for a manager without `force`
+ * @throws AppError `swarm.lastManager` or `swarm.quorumAtRisk` if a manager tries to leave without `force`
  */
 export async function leaveSwarm(
   engine: Engine,
@@ -227,7 +230,7 @@ export async function leaveSwarm(
 }
 
 /**
- * Requires a manager. The token is a secret.
+ * Reads the join token for a role. `engine` must be a manager. Treat the result as a secret.
  * @throws AppError `swarm.*`
  */
 export async function readJoinToken(engine: Engine, role: JoinRole, signal: AbortSignal): Promise<string> {

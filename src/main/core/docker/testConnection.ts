@@ -21,7 +21,8 @@ const infoRecord = z.object({
 /**
  * Connects within 9 s, reads `GET /info` and disconnects without changing anything. The test also succeeds
  * for a worker, a locked manager or an engine outside a swarm. The `swarm` field reports that state.
- * @throws AppError the same errors as `openLink`. A keyboard-interactive prompt causes `ssh.secretNeeded`.
+ * @throws AppError the same errors as `openLink`. The test cannot prompt the user, so it throws
+ * `ssh.secretNeeded` if the server sends a keyboard-interactive prompt.
  */
 export async function testConnection(
   endpoint: Endpoint,
@@ -39,7 +40,7 @@ export async function testConnection(
     const response: unknown = await docker.info()
     const info = infoRecord.safeParse(response)
     if (!info.success) throw new AppError('docker.notAnEngine', 'Docker returned invalid system information.')
-    await link.ping(deadline) // Not measured, because it also opens the socket.
+    await link.ping(deadline) // The first ping is not timed, because it also opens the socket.
     const latencyMs = Math.round((await link.ping(deadline)) * 10) / 10
     return {
       via: link.via,

@@ -1,4 +1,4 @@
-// Connects to Docker over TCP, always with TLS. The server is always verified. A client certificate is
+// Connects to Docker over TCP with TLS. The server certificate is always verified. A client certificate is
 // optional.
 import { readFile } from 'node:fs/promises'
 import { X509Certificate } from 'node:crypto'
@@ -15,7 +15,10 @@ import { createSocketTracker } from './socketTracker.ts'
 
 type TlsEndpoint = Extract<Endpoint, { kind: 'tls' }>
 
-/** @throws AppError tls.fileUnreadable, tls.mismatch, docker.unreachable, docker.notAnEngine, docker.tooOld, docker.tooNew */
+/**
+ * Throws `tls.fileUnreadable` if a PEM file cannot be read, and `tls.mismatch` if the certificates or the
+ * handshake fail. Also throws `docker.unreachable`, `docker.notAnEngine`, `docker.tooOld` or `docker.tooNew`.
+ */
 export async function openTlsConnection(
   endpoint: TlsEndpoint,
   deps: Pick<TransportDeps, 'homeDir' | 'platform'>,
@@ -40,7 +43,8 @@ export async function openTlsConnection(
       ...(isIP(host) === 0 ? { servername: host } : {}),
     })
     socket.setNoDelay(true)
-    // A non-TLS server may wait for more data instead of failing. Time out early so that the error is specific.
+    // A server without TLS may wait for more data instead of failing. Give the handshake a short timeout of
+    // its own, so that the user sees a TLS error instead of the generic connection timeout.
     let handshakeTimer: NodeJS.Timeout | undefined
     socket.once('connect', () => {
       handshakeTimer = setTimeout(
@@ -75,7 +79,9 @@ export async function openTlsConnection(
   }
 }
 
-/** Takes dates in Node's certificate format: `Jan 31 10:00:00 2026 GMT`. */
+/**
+ * Returns the earliest date as ISO 8601. The input has Node's certificate format: `Jan 31 10:00:00 2026 GMT`.
+ */
 function earliest(dates: readonly (string | undefined)[]): string | null {
   const times = dates.flatMap((date) => {
     const time = Date.parse(date ?? '')
@@ -161,7 +167,8 @@ function toTlsError(
     return new AppError('tls.mismatch', `The certificate of ${address} is not signed by the configured CA.`, {
       cause,
     })
-  // Node reports this failure with a specific code on reads, but as EPROTO on writes, so check the message too.
+  // Detect a server that does not use TLS. Node reports a specific error code if a read fails, but only EPROTO
+  // if a write fails, so the message is checked too.
   if (
     !secured &&
     /wrong.version.number|http.request|packet.length.too.long|unexpected.eof/i.test(
@@ -169,7 +176,8 @@ function toTlsError(
     )
   )
     return new AppError('tls.mismatch', `${address} does not use TLS.`, { cause })
-  // TLS 1.3 checks the client certificate after the handshake, and some servers then just disconnect.
+  // With TLS 1.3, the server checks the client certificate after the handshake. Some servers reject it by
+  // simply disconnecting, so a failure after the handshake also counts as a certificate problem.
   if (secured || /ALERT|ERR_SSL|ERR_TLS|EPROTO|CERT/.test(code))
     return new AppError(
       'tls.mismatch',

@@ -16,7 +16,7 @@ const modemErrorSchema = z.object({
 })
 
 /**
- * @param about the operation or object that starts the message, for example `Scaling web` or `Service web`
+ * @param subject the prefix of the message, for example `Scaling web` or `Service web`
  * @returns the same error if it is already an AppError. A converted Docker API error keeps Docker's message.
  */
 export function toAppError(error: unknown, about: string): AppError {
@@ -50,7 +50,7 @@ export function toAppError(error: unknown, about: string): AppError {
     return new AppError('link.lost', formatMessage(about, 'the connection to Docker was lost'), {
       cause: error,
     })
-  // An exit of `docker system dial-stdio` is the equivalent of a refused socket connection.
+  // `CommandEnded` means that `docker system dial-stdio` exited, which it does if it cannot connect to Docker.
   if (code === 'ENOENT' || code === 'ECONNREFUSED' || error instanceof CommandEnded)
     return new AppError('docker.notRunning', formatMessage(about, 'Docker is not accepting connections'), {
       cause: error,
@@ -85,7 +85,9 @@ const connectionLostCodes: ReadonlySet<string> = new Set([
   'ERR_STREAM_PREMATURE_CLOSE',
 ])
 
-/** Whether `docker system dial-stdio` exited after reaching Docker. If so, the request may have taken effect. */
+/**
+ * Whether `docker system dial-stdio` exited after reaching Docker. If so, the request may have taken effect.
+ */
 const isInterruptedDial = (error: Error): boolean =>
   error instanceof CommandEnded && ((error.exitCode ?? 0) === 0 || /error while copy/i.test(error.stderr))
 
@@ -97,7 +99,8 @@ function codeOf(status: number, text: string): ErrorCode {
   if (/swarm is encrypted|needs to be unlocked|swarm is locked/i.test(text)) return 'swarm.locked'
   if (/worker nodes can't be used|is not a swarm manager\. (?:worker|either)/i.test(text))
     return 'swarm.notManager'
-  // Check this first: a starting or partitioned manager also reports "not a swarm manager".
+  // This must precede the next check: the error of a starting or partitioned manager also contains the text
+  // "not a swarm manager".
   if (/manager is being prepared/i.test(text)) return 'swarm.noQuorum'
   if (/not a swarm manager|not part of a swarm|not participating as/i.test(text)) return 'swarm.none'
   if (/does not have a leader|lost quorum|no leader|raft: no elected|quorum/i.test(text))

@@ -28,7 +28,7 @@ export class TransportAgent extends http.Agent {
   readonly #dial: Dial
   readonly #waitingSince = new WeakMap<http.ClientRequest, number>()
   readonly #queueTimer: NodeJS.Timeout | null
-  /** Upgraded sockets, such as those of terminals. Node no longer lists them in `sockets`. */
+  /** Sockets taken over by an HTTP upgrade, as for a terminal. Node removes these from `Agent.sockets`. */
   readonly #upgradedSockets = new Set<Duplex>()
   readonly #activeRequests = new Set<http.ClientRequest>()
   /** GET and HEAD requests that have no response yet. */
@@ -52,7 +52,8 @@ export class TransportAgent extends http.Agent {
     return this.maxSockets > RESERVED_REQUEST_SOCKETS
   }
 
-  // docker-modem only waits for a response to end, so a truncated response must fail the request explicitly.
+  // docker-modem does not listen for errors on a response, so it would wait forever for a truncated response
+  // to end. Forward response errors to the request, where docker-modem handles them.
   override addRequest(request: http.ClientRequest, options: object): void {
     this.#activeRequests.add(request)
     if (request.method === 'GET' || request.method === 'HEAD') this.#pendingReads.add(request)
@@ -74,7 +75,7 @@ export class TransportAgent extends http.Agent {
     // Node removes its error listener when a response ends, and adds one again when the socket returns to the
     // pool. Without this listener, an abort in between would cause an uncaught exception.
     socket.on('error', () => {})
-    // Count upgraded sockets here, because Node stops counting them and would exceed `maxSockets`.
+    // Node stops counting a socket after an HTTP upgrade. Track it here, so that `maxSockets` is not exceeded.
     socket.once('agentRemove', () => this.#trackUpgraded(socket))
     return socket
   }
@@ -89,7 +90,10 @@ export class TransportAgent extends http.Agent {
     })
   }
 
-  /** See EngineLink.setSilent. Terminal streams emit a `silent` event with the same value. */
+  /**
+   * Called when the host stops responding (true) or responds again (false). If the host has stopped, pending
+   * read requests fail. In both cases, terminal streams emit a `silent` event with the value.
+   */
   setSilent(isSilent: boolean): void {
     if (isSilent) for (const request of this.#pendingReads) request.destroy(createClosedError())
     for (const socket of this.#upgradedSockets) socket.emit('silent', isSilent)
@@ -99,7 +103,8 @@ export class TransportAgent extends http.Agent {
     for (const request of this.#activeRequests) request.destroy(reason)
   }
 
-  // Docker closes sockets that have been idle for five minutes. An SSH channel is then only half-closed.
+  // Docker closes sockets that have been idle for five minutes. That only half-closes an SSH channel, so
+  // destroy the channel to remove it from the pool.
   override keepSocketAlive(socket: Duplex): void {
     socket.once('end', destroyThis)
     return super.keepSocketAlive(socket)
@@ -124,12 +129,16 @@ export class TransportAgent extends http.Agent {
     for (const socket of this.#upgradedSockets) socket.destroy()
   }
 
-  // docker-modem deeply inspects its options on every request, which would traverse the whole SSH client.
+  // docker-modem calls util.inspect on its options for every request. Without this method, that call would
+  // traverse the whole SSH client.
   [inspect.custom](): string {
     return 'TransportAgent {}'
   }
 
-  /** Node does not fail a queued request even if it is aborted, so the caller would wait forever. */
+  /**
+   * Fails queued requests that were aborted or have waited too long for a socket. Node never fails a queued
+   * request, so the caller could otherwise wait forever.
+   */
   #expireQueuedRequests(): void {
     const now = performance.now()
     for (const request of this.#queued()) {

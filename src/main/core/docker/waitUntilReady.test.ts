@@ -1,4 +1,4 @@
-/** A placeholder that never receives a request. */
+/** A dummy engine. The tests never send a request to it. */
 import Dockerode from 'dockerode'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'

@@ -5,8 +5,8 @@ import type { Endpoint, SshHop } from '../../../shared/model/connection.ts'
 export const DEFAULT_DOCKER_SOCKET = '/var/run/docker.sock'
 
 /**
- * Formats an endpoint for display, for example `ssh deploy@10.20.0.11 through bastion.ams`. A custom socket path
- * follows the host, as in Docker's URLs.
+ * Formats an endpoint for display, for example `ssh deploy@10.20.0.11 through bastion.ams`. A custom socket
+ * path follows the host, as in Docker's URLs.
  */
 export function addressOf(endpoint: Endpoint): string {
   switch (endpoint.kind) {

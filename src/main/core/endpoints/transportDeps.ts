@@ -1,4 +1,4 @@
-/** Dependencies for opening connections. `env` is the process environment, used for SSH_AUTH_SOCK and others. */
+/** Dependencies for opening connections. `env` holds environment variables such as SSH_AUTH_SOCK. */
 import type { AppDeps, Log } from '../deps.ts'
 
 export interface TransportDeps {
@@ -8,9 +8,12 @@ export interface TransportDeps {
   /** Contains Swarmdeck's known_hosts file. */
   readonly dataDir: string
   readonly log: Log
-  /** Returns the fingerprints that saved connections have pinned for this host and port. Default: none. */
+  /**
+   * Returns the host key fingerprints that other saved connections trust for this host and port. Default:
+   * none.
+   */
   readonly pinnedElsewhere?: (host: string, port: number) => readonly string[]
-  /** Default: always online. */
+  /** If omitted, this computer is assumed to be online. */
   readonly isOnline?: () => boolean
   /** Subscribes to the computer waking up or coming back online. Returns a function that unsubscribes. */
   readonly onResume?: (listener: () => void) => () => void

@@ -9,10 +9,10 @@ import { validateGitAddress, gitServerOf, isLocalRepository } from './gitAddress
 import { readGitIndex, type GitIndex } from './gitIndex.ts'
 
 /**
- * @param root the real path of the clone
- * @param url the URL it was cloned from
+ * @param root the path of the clone, with symbolic links resolved
+ * @param url the URL that the repository was cloned from
  * @returns the Git index of each submodule
- * Errors: `git.*`, naming the submodule or file that could not be fetched.
+ * @throws AppError `git.*` if a submodule or Git LFS file cannot be fetched
  */
 export async function completeClone(root: string, url: string, git: Git): Promise<GitIndex[]> {
   await fetchLargeFiles(url, git)
@@ -21,7 +21,7 @@ export async function completeClone(root: string, url: string, git: Git): Promis
     const folder = join(root, path)
     const submoduleGit: Git = (args, options) => git(['-C', path, ...args], { url: address, ...options })
     try {
-      // A repository must not cause reads or writes outside its clone.
+      // The repository is untrusted, so its submodules must not read or write local files outside the clone.
       if ((await realpath(folder)) !== folder) throw new AppError('git.failed', `${path} is a symbolic link.`)
       if (isLocalRepository(address) && !isLocalRepository(url))
         throw new AppError('git.failed', `${address} is a local folder.`)
@@ -101,9 +101,9 @@ function resolveSubmoduleUrl(url: string, address: string): string {
 
 const LFS_POINTER_PATTERN = '^version https://git-lfs.github.com/spec/v1$'
 
-/** Errors: `git.failed`, naming the file, if git-lfs is not installed or the download fails. */
+/** Downloads Git LFS files. Throws `git.failed` if git-lfs is not installed or the download fails. */
 async function fetchLargeFiles(url: string, git: Git): Promise<void> {
-  // Without a match, `git grep` fails with no output.
+  // `git grep` fails without output if nothing matches. That only means that there are no LFS files.
   const pointers = await git(['grep', '-lIe', LFS_POINTER_PATTERN]).catch((error: unknown) => {
     if (error instanceof AppError && error.details?.['said'] === '') return ''
     throw error
@@ -126,7 +126,7 @@ async function fetchLargeFiles(url: string, git: Git): Promise<void> {
       {
         hint: isMissing
           ? 'Install git-lfs on the computer that runs Swarmdeck, for example with apt install git-lfs or brew install git-lfs. Then read the repository again.'
-          : 'Check that your credentials have access to Git LFS and that the server still has the files: git lfs pull',
+          : 'Check that your credentials have access to Git LFS and that the server still has the files. To test both, run git lfs pull in a clone.',
         ...(error.details === undefined ? {} : { details: error.details }),
       },
     )

@@ -12,7 +12,9 @@ export function gitServerOf(url: string): string | null {
 /** Whether the address is an absolute local path, in either POSIX or Windows syntax. */
 export const isLocalRepository = (url: string): boolean => isAbsoluteLocalPath(cleanTypedPath(url))
 
-/** Accepts only Git's built-in transports: https, http, ssh, git, `user@host:path`, or an absolute local path. */
+/**
+ * Accepts only Git's built-in transports: https, http, ssh, git, `user@host:path`, or an absolute local path.
+ */
 export function validateGitAddress(input: string, platform = process.platform): string {
   const url = cleanTypedPath(input)
   const isKnown =

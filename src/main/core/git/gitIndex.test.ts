@@ -88,12 +88,12 @@ test('a build gets symbolic links and executable bits from the index, also in su
   })
 })
 
-test('a file that was deployed with CRLF keeps its edits, but not its line endings', async () => {
+test('a file that was deployed with CRLF keeps its edits and is converted to LF', async () => {
   const [ours, base, theirs] = [{ text: 'A\r\nb\r\nc\r\n' }, { text: 'a\nb\nc\n' }, { text: 'a\nb\nC\n' }]
   expect(await mergeFiles(ours, base, theirs, home, createGitRunner(home, { env }, signal))).toBe('A\nb\nC\n')
 })
 
-test('a path with a drive letter is a local repository, and only on Windows', () => {
+test('a path with a drive letter counts as a local repository only on Windows', () => {
   expect(validateGitAddress('"C:\\src\\my site"', 'win32')).toBe('C:\\src\\my site')
   expect(() => validateGitAddress('C:\\src\\site', 'linux')).toThrow('not an address')
   expect(parseRepositoryUrl('C:\\src\\site').origin).toBeNull()

@@ -21,7 +21,7 @@ export class CachedEngine {
     return this.#links().some((link) => link.inUse())
   }
 
-  /** @throws AppError docker.*, or the signal's reason */
+  /** Throws `docker.*` if Docker cannot be reached, or the abort reason if `signal` aborts. */
   async get(signal: AbortSignal): Promise<Engine> {
     const cached = this.#connection.current
     if (cached) {
@@ -31,15 +31,15 @@ export class CachedEngine {
     return (await this.#connection.get(signal)).engine
   }
 
-  /** Stops handing out the current connection. Resolves once it is idle and has been closed. */
+  /** Stops giving the current connection to new callers. Resolves when it has become idle and is closed. */
   async drain(): Promise<void> {
     const { current } = this.#connection
     if (current) await this.#drain(current)
   }
 
   /**
-   * Marks the host as unresponsive. Read requests fail, other requests wait, and terminals are notified. See
-   * `EngineLink.setSilent`.
+   * Marks the host as unresponsive (true) or as recovered (false). When the host becomes unresponsive, pending
+   * read requests fail, other requests keep waiting, and terminals are notified.
    */
   setSilent(isSilent: boolean): void {
     for (const link of this.#links()) link.setSilent(isSilent)
@@ -71,7 +71,7 @@ export class CachedEngine {
 }
 
 /**
- * A ping that times out still counts as a success if other data arrived, for example during a large download.
+ * Pings Docker. A large download can delay the ping, so a timeout is ignored if other data arrived meanwhile.
  * Throws the signal's reason if the caller aborts.
  */
 async function isResponding(link: EngineLink, signal: AbortSignal): Promise<boolean> {

@@ -84,7 +84,7 @@ describe('a script', () => {
     const lines = Array.from({ length: 3000 }, (_, at) => `x=$((x+${at}))`)
     expect(await shell.runOrThrow([...lines, 'echo $x'].join('\n'), { signal: never })).toBe('4498500\n')
   })
-  it('returns null if it is killed, and 128 plus the signal if its child is', async () => {
+  it('returns a null exit code if it is killed, and 128 plus the signal number if its child is killed', async () => {
     expect(await shell.run('kill -9 $$', { signal: never })).toMatchObject({ code: null })
     expect(await shell.run('sh -c "kill -9 \\$\\$"', { signal: never })).toMatchObject({ code: 137 })
   })
@@ -115,7 +115,7 @@ describe('script input', () => {
       /^\s*10\n/,
     )
   })
-  it('stops the script if it throws', async () => {
+  it('stops the script if the input stream throws', async () => {
     async function* failing(): AsyncGenerator<Uint8Array> {
       yield new Uint8Array(10)
       throw new Error('the file is gone')

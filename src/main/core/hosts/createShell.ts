@@ -13,15 +13,17 @@ export interface RunningCommand {
   readonly stdin: Writable
   readonly stdout: Readable
   readonly stderr: Readable
-  /** Resolves to the exit code on exit, even if a background process still holds the output open. */
+  /** Resolves to the exit code as soon as the command exits, even if a background process keeps stdout open. */
   readonly status: Promise<number | null>
-  /** Resolves to the exit code (null if killed) after all output has arrived. Rejects if the connection drops. */
+  /**
+   * Resolves to the exit code (null if killed) after all output has arrived. Rejects if the connection drops.
+   */
   readonly ended: Promise<number | null>
-  /** Stops the command and releases its slot. Safe to call after it has exited. */
+  /** Stops the command, so that a queued command can start. Safe to call after the command has exited. */
   kill(): void
 }
 
-/** @param longRunning see ShellOptions */
+/** @param longRunning exempts the command from the usual concurrency limit. See `ShellOptions.longRunning`. */
 export type StartCommand = (
   command: ShellCommand,
   signal: AbortSignal,
@@ -35,7 +37,7 @@ const MAX_OUTPUT_CHARS = 1024 * 1024
  */
 const OUTPUT_GRACE_MS = 3000
 
-/** @param login the user and host for error messages, for example `ops@10.20.0.12` */
+/** @param userAtHost the user and host for error messages, for example `ops@10.20.0.12` */
 export function createShell(login: string, start: StartCommand, sudo: SudoPassword): Shell {
   const runScript = async (script: string, options: ShellOptions): Promise<ShellResult> => {
     const session = await startSession(login, start, script, options, sudo)
@@ -100,7 +102,7 @@ interface Session {
   readonly stderr: AsyncIterable<Uint8Array>
   readonly status: Promise<number | null>
   readonly ended: Promise<number | null>
-  /** Awaits `work`, but rejects if the signal aborts, the connection drops or the input fails first. */
+  /** Awaits `work`. Rejects early if the caller aborts, the connection drops or the input stream throws. */
   outcome<T>(work: Promise<T>): Promise<T>
   /** @throws AppError if the script never started */
   assertStarted(): void
@@ -169,7 +171,7 @@ async function writeInput(
   stdin.end()
 }
 
-/** Also resolves if the stream closes or the signal aborts. */
+/** Resolves when stdin can accept more data, when stdin closes, or when the signal aborts. */
 function waitForDrain(stdin: Writable, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     const done = (): void => {

@@ -23,7 +23,9 @@ import { SudoPassword, sudoPasswordOf, type RejectedPasswords } from './sudoPass
 const INFO_TIMEOUT_MS = 5000
 const engineInfo = z.object({ Name: z.string(), KernelVersion: z.string() })
 
-/** A host that is not reached over SSH. Only a local endpoint provides a shell, using this computer's /bin/sh. */
+/**
+ * A host that is not reached over SSH. Only a local endpoint provides a shell, using this computer's /bin/sh.
+ */
 export class EngineHost implements Host {
   readonly address: string
   readonly #shell: Shell | AppError
@@ -81,7 +83,8 @@ export class EngineHost implements Host {
       return this.#isNode
     } catch {
       signal.throwIfAborted()
-      // Assume that an unresponsive engine is local, so that the shell can be used to install or restart it.
+      // Docker did not respond. Assume that it runs on this computer, so that the caller gets a shell to
+      // install or restart Docker.
       return true
     }
   }
@@ -123,7 +126,8 @@ export class EngineHost implements Host {
   }
 
   async connect(address: string, port: number, signal: AbortSignal): Promise<Duplex> {
-    // Container addresses are reachable only if Docker runs directly on this computer.
+    // Container addresses are reachable only if Docker runs directly on this computer. `shell` throws
+    // otherwise.
     await this.shell(signal)
     const socket = net.connect({ host: address, port })
     try {
@@ -178,7 +182,7 @@ async function startLocalCommand(
       child.stdin.destroy()
       child.stdout.resume()
       child.stderr.resume()
-      // A command with a watchdog stops itself when its stdin closes.
+      // If the command has a watchdog process, closing stdin above has already told the watchdog to stop it.
       if (!hasExited && !command.hasWatchdog) stopProcessTree(child, { env })
     },
   }

@@ -17,16 +17,16 @@ export interface ShellResult {
 export interface ShellOptions {
   readonly signal: AbortSignal
   /**
-   * Runs as root, through sudo unless the user is already root. A known password is passed to sudo if it prompts.
-   * Throws `host.rootNeeded` if sudo fails. `details.sudo` is `missing` if a password is required and `refused` if
-   * the password is wrong.
+   * Runs the script as root, through sudo unless the user is already root. If sudo prompts, it receives the
+   * saved password. If sudo fails, the call throws `host.rootNeeded`. In that error, `details.sudo` is
+   * `missing` if a password is required, and `refused` if the password is wrong.
    */
   readonly asRoot?: boolean
   /** The script's stdin, empty by default. A string over 256 KiB is treated as a stream. */
   readonly input?: AsyncIterable<Uint8Array> | string
   /**
-   * Marks a long-running script, such as the metrics reader. Each host reserves a separate slot for one such
-   * script, so that it never blocks other scripts.
+   * Marks a long-running script, such as the script that collects metrics. It does not count toward the limit
+   * on concurrent scripts, so it never blocks other scripts. An SSH host runs one such script at a time.
    */
   readonly longRunning?: boolean
   readonly onOutput?: (text: string, from: 'stdout' | 'stderr') => void
@@ -37,17 +37,18 @@ export interface ShellOptions {
  * the sbin directories in PATH. A script may contain any text.
  * The script and its input do not appear in the process list. Arguments that the script passes to other
  * programs do appear there.
- * At most 5 scripts run on a host at a time. Further scripts are queued.
+ * Over SSH, at most 5 scripts run on a host at a time. Further scripts are queued.
  *
  * If the signal aborts or the connection drops, the script and all its child processes receive SIGTERM. Use
- * `trap` to clean up and `setsid` for processes that must survive. A script with streamed input is an exception:
- * it may run until its next write. To such a script, a dropped connection looks like the end of its input, so the
- * script should verify the input's length or checksum.
+ * `trap` to clean up and `setsid` for processes that must survive. A script with streamed input is an
+ * exception: it may run until its next write. To such a script, a dropped connection looks like the end of
+ * its input, so the script should verify the input's length or checksum.
  */
 export interface Shell {
   /**
    * Runs a script to completion. A nonzero exit code is returned, not thrown.
-   * Errors: `link.lost`, `host.rootNeeded`, `host.noShell` if the user cannot run commands, or the signal's reason.
+   * Throws `host.noShell` if the user cannot run commands, and the abort reason if the signal aborts. Also
+   * throws `link.lost` or `host.rootNeeded`.
    */
   run(script: string, options: ShellOptions): Promise<ShellResult>
   /** Returns stdout. On a nonzero exit code, throws `host.commandFailed` with the tail of stderr. */
@@ -69,8 +70,9 @@ export interface HostTerminal {
 }
 
 /**
- * Manages the connection to one server. It opens on first use, reopens after a failure and closes after 15 idle
- * minutes. Do not store the engine: call `engine()` again after a pause.
+ * Manages the connection to one server. The connection opens on first use and reopens after a failure. An
+ * SSH connection closes after 15 idle minutes. A stored engine can therefore go stale, so call `engine()`
+ * again instead of keeping its result.
  */
 export interface Host {
   /** For display, for example `root@10.20.0.12`. */
@@ -78,7 +80,7 @@ export interface Host {
   readonly overSsh?: true
   /**
    * Returns a shell that works without Docker and stays valid after a reconnect.
-   * Errors: `ssh.*`. TLS and demo hosts throw `host.noShell`.
+   * Throws `ssh.*` if the connection fails. TLS and demo hosts have no shell and throw `host.noShell`.
    */
   shell(signal: AbortSignal): Promise<Shell>
   /**
@@ -86,19 +88,20 @@ export interface Host {
    * works if Docker runs in a VM. If this method is absent, use `shell`.
    */
   clientShell?(signal: AbortSignal): Promise<Shell>
-  /** Errors: `ssh.*`, `docker.*`. */
+  /** Throws `ssh.*` if the server cannot be reached, or `docker.*` if Docker is unavailable. */
   engine(signal: AbortSignal): Promise<Engine>
   /**
    * Accepts connections on 127.0.0.1:`port` of the host until the returned function is called.
-   * Errors: `ssh.*`; `ssh.forwardRefused` if reverse forwarding is unavailable or disabled, or the port is in use.
+   * Throws `ssh.forwardRefused` if the port is in use or the host does not allow reverse forwarding. Other SSH
+   * errors are passed on.
    */
   listen?(port: number, onConnection: (socket: Duplex) => void, signal: AbortSignal): Promise<() => void>
   /**
-   * Simulates host features. Only demo hosts have this function.
+   * Simulates operations that need a shell on a real host. Only demo hosts have this function.
    * - `counters` returns the data from /proc and cgroups.
    * - `past` returns the swarm's recorded metrics.
-   * - `network` returns the routes between nodes that a firewall blocks.
-   * - `openPort` unblocks the routes to this host.
+   * - `network` returns the connections between nodes that a firewall blocks.
+   * - `openPort` unblocks the connections to this host.
    * - `firewall` reads or changes the addresses that may reach the swarm ports.
    */
   readonly simulated?: (
@@ -107,18 +110,19 @@ export interface Host {
   ) => Promise<unknown>
   /**
    * Runs /bin/sh with a TTY as the login user. Arguments must not contain a single quote, a newline or a `!`.
-   * Errors: `ssh.*`, `host.noShell`, `terminal.tooMany` (at most 3 at once over SSH).
+   * Throws `terminal.tooMany` if too many terminals are open (SSH hosts allow at most 3). Also throws `ssh.*`
+   * or `host.noShell`.
    */
   terminal?(argv: readonly string[], size: TerminalSize, signal: AbortSignal): Promise<HostTerminal>
   /**
    * Opens a TCP connection from the host, for example to one of its containers. Absent if unsupported.
-   * Errors: `ssh.*`, `port.closed`.
+   * Throws `port.closed` if nothing is listening on the port. SSH errors are passed on.
    */
   connect?(address: string, port: number, signal: AbortSignal): Promise<Duplex>
   /**
    * Tests `auth` by opening a new SSH connection as the same user and running a command. No other
    * authentication method is tried. Only SSH hosts have this method.
-   * Errors: `ssh.*`, `host.noShell`.
+   * Throws `ssh.*` if the login fails, or `host.noShell` if the user cannot run commands.
    */
   testLogin?(auth: SshAuth, signal: AbortSignal): Promise<void>
   /**

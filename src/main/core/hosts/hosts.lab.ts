@@ -14,7 +14,7 @@ import { RejectedPasswords } from './sudoPassword.ts'
 const neverAborted = new AbortController().signal
 const password = { kind: 'password' } as const
 const guest = (overrides: object = {}): Endpoint => sshTo(3, { user: 'guest', auth: password, ...overrides })
-/** The highest API version that the lab's daemons support, according to the Docker CLI. */
+/** The highest API version that the test swarm's Docker daemons support, according to the Docker CLI. */
 const apiVersion = (): string =>
   labScript('exec', 'node2', 'docker', 'version', '--format', '{{.Server.APIVersion}}').trim()
 const processes = (node: number): string => labScript('exec', `node${node}`, 'ps', '-eww', '-o', 'args')
@@ -83,7 +83,7 @@ describe.skipIf(!hasLab)('a lab host', () => {
       received.update(chunk)
     expect(received.digest('hex')).toBe(sent.digest('hex'))
   })
-  it('shares one strict sshd between many scripts and many requests', async () => {
+  it('runs many scripts and Docker requests at once against a restrictive sshd', async () => {
     const machine = host(sshTo(2, { port: 2222 }))
     const [shell, engine] = await Promise.all([machine.shell(neverAborted), machine.engine(neverAborted)])
     let end = (): void => {}
@@ -105,7 +105,7 @@ describe.skipIf(!hasLab)('a lab host', () => {
   })
 
   describe('with sudo', () => {
-    // The lab hosts have no sudo, so fake it with a setuid copy of Python.
+    // The test hosts do not have sudo installed, so fake it with a setuid copy of Python.
     const passwordlessSudo = `#!/usr/bin/rootpy -I
 import os, sys
 words = sys.argv[2:] if sys.argv[1] == "-n" else sys.argv[1:]
@@ -209,7 +209,7 @@ printf '%s' '${sudo}' >/usr/local/bin/sudo && chmod 755 /usr/local/bin/sudo`,
       ),
     )
   })
-  it('fails running scripts when it crashes, and reconnects once it is up', async () => {
+  it('fails running scripts when the host crashes, and reconnects when the host is back', async () => {
     const machine = host(sshTo(3))
     const shell = await machine.shell(neverAborted)
     const streaming = (async () => {

@@ -6,9 +6,9 @@ import { SshHost } from './sshHost.ts'
 import { RejectedPasswords } from './sudoPassword.ts'
 
 /**
- * Returns a factory for hosts, which connect on first use. If authentication requires user input, such as a
- * one-time code, the host reuses an authenticated SSH session. Without such a session, it fails with
- * `ssh.secretNeeded`.
+ * Returns a factory for hosts, which connect on first use. Authentication may require user input, such as a
+ * one-time code. In that case, the host reuses an authenticated SSH session or prompts the user through
+ * `getPrompter`. If neither is available, the host throws `ssh.secretNeeded`.
  */
 export function openHost(deps: TransportDeps): OpenHost {
   const rejectedPasswords = new RejectedPasswords()

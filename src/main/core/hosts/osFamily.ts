@@ -2,7 +2,10 @@ import type { MachineFacts } from '../../../shared/model/setup.ts'
 
 export type OsFamily = 'debian' | 'fedora' | 'rhel' | 'amazon' | 'alpine' | 'suse' | 'arch' | 'other'
 
-/** Uses ID and ID_LIKE from os-release. Amazon Linux claims to be like Fedora but has its own packages. */
+/**
+ * Classifies the OS by ID and ID_LIKE from /etc/os-release. Amazon Linux is a separate family: its ID_LIKE
+ * lists Fedora, but its packages are different.
+ */
 export function getOsFamily(os: MachineFacts['os']): OsFamily {
   const names = [os.id, ...os.like]
   const matches = (...ids: string[]): boolean => names.some((name) => ids.includes(name))

@@ -9,8 +9,9 @@ export interface RemoteAccess {
 }
 
 /**
- * This script changes nothing. `sshd -T` needs root, so for other users the script reads the configuration
- * files instead. Set the shell variable `R` to run the checks through sudo.
+ * A read-only script that prints the relevant sshd and Docker settings. `sshd -T` needs root, so for other
+ * users the script reads the configuration files instead. To run the checks as root, set the shell variable
+ * `R` to a sudo command.
  */
 export const remoteAccessScript = String.raw`
 {
@@ -40,7 +41,8 @@ export function parseRemoteAccess(lines: ScriptLines): RemoteAccess {
     .flatMap((each) =>
       each.startsWith('"hosts"') ? each.split('"') : (/^(?:-H|--host[= ])[= ]?(.*)/.exec(each)?.[1] ?? []),
     )
-    // Docker binds an empty host to localhost.
+    // Skip loopback listeners. These include addresses without a host (`:2375`), which Docker binds to
+    // localhost.
     .filter((each) => /^tcp:\/\/.|:\d+$/.test(each) && !/^(tcp:\/\/)?(127\.|localhost|\[::1\]|:)/.test(each))
   return {
     acceptsPasswords: sshd === '' ? null : acceptsPasswords,

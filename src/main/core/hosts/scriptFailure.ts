@@ -35,7 +35,7 @@ export function createNotStartedError(
 export const commandFailed = (login: string, code: number | null, stderr: string): AppError => {
   const errorOutput = stderr.trim().slice(-2000)
   const lines = errorOutput.split('\n')
-  // apt prints the cause in its first error line, and only a summary in the last.
+  // The last line usually gives the cause. apt is an exception: the cause is in its first `E:` line.
   const cause = (lines.find((line) => line.startsWith('E: ')) ?? lines.at(-1))?.trim() ?? ''
   const outcome = code === null ? 'was killed by a signal' : `exited with status ${code}`
   return new AppError(

@@ -4,7 +4,7 @@ import type { MachineFacts } from '../../../shared/model/setup.ts'
 import type { Host } from './host.ts'
 import { ScriptLines } from './scriptLines.ts'
 
-/** The address-related subset of the setup probe script. */
+/** Prints the server's IP addresses and default routes, in the same format as the server setup checks. */
 const addressScript = String.raw`
 LC_ALL=C; export LC_ALL
 PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin; export PATH
@@ -18,7 +18,7 @@ exit 0
 
 /**
  * Returns the server's addresses, with the best one to advertise first. The list is empty if the host has no
- * shell. Errors: `ssh.*`, `link.lost`.
+ * shell. Throws `ssh.*` or `link.lost` if the connection fails.
  */
 export async function readServerAddresses(host: Pick<Host, 'shell'>, signal: AbortSignal): Promise<string[]> {
   try {
@@ -33,7 +33,7 @@ export async function readServerAddresses(host: Pick<Host, 'shell'>, signal: Abo
 
 type Address = MachineFacts['addresses'][number]
 
-/** Container and VM interfaces, which other servers cannot reach. */
+/** Matches loopback, container and VM interfaces, which other servers cannot reach. */
 const internalInterfacePattern =
   /^(lo|docker\d+|docker_gwbridge|br-[0-9a-f]{12}|veth.*|vnet\d+|virbr.*|(lxc|lxd|incus)br.*|podman\d*|cni.*|flannel.*|cali.*|cilium.*|kube-.*|nodelocaldns|dummy\d+|ifb\d+)$/
 
@@ -44,7 +44,10 @@ interface InterfaceAddress {
   readonly secondary: boolean
 }
 
-/** Sorted by suitability: the default route's interface first, IPv4 before IPv6, secondary addresses last. */
+/**
+ * Returns the addresses with the best one to advertise first. IPv4 comes before IPv6, and primary addresses
+ * come before secondary addresses. Within each group, the interface of the default route comes first.
+ */
 export function parseAddresses(lines: ScriptLines): Address[] {
   const mtus = new Map(
     lines.all('mtu').map((line) => {
@@ -70,7 +73,10 @@ export function parseAddresses(lines: ScriptLines): Address[] {
     }))
 }
 
-/** Parses lines like `2: eth0    inet 10.0.0.5/24 brd 10.0.0.255 scope global …`. BusyBox prints flags as a number. */
+/**
+ * Parses `ip -o addr` lines such as `2: eth0    inet 10.0.0.5/24 brd 10.0.0.255 scope global …`. Skips
+ * temporary and deprecated addresses, which BusyBox marks with hexadecimal flags instead of keywords.
+ */
 function parseIpOutput(lines: readonly string[]): InterfaceAddress[] {
   return lines.flatMap((line): InterfaceAddress[] => {
     const match = /^\d+:\s+([^\s@]+)\S*\s+inet6?\s+([0-9a-fA-F.:]+)\S*\s(.*)$/.exec(line)
@@ -84,7 +90,10 @@ function parseIpOutput(lines: readonly string[]): InterfaceAddress[] {
   })
 }
 
-/** Sorts /proc/net/route lines by metric. Example: `eth0 00000000 0100520A 0003 0 0 100 00000000 …` */
+/**
+ * Returns the interfaces that have an IPv4 default route, lowest metric first. The lines come from
+ * /proc/net/route, for example `eth0 00000000 0100520A 0003 0 0 100 00000000 …`.
+ */
 const defaultInterfaces4 = (lines: readonly string[]): string[] =>
   lines
     .map((line) => line.trim().split(/\s+/))

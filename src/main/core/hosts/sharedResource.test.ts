@@ -70,7 +70,7 @@ test('invalidation applies only to the current resource', async () => {
   expect(opening.current).toBeNull()
 })
 
-test('slots limit concurrency, serve waiters in order and let them abort', async () => {
+test('a semaphore limits concurrency, serves waiting callers in order and lets them abort', async () => {
   const slots = new Semaphore(1)
   const first = await slots.acquire(never)
   const stop = new AbortController()

@@ -1,8 +1,8 @@
 // A lazily opened resource that is shared by all callers and reopened after it is lost.
 
 /**
- * Concurrent callers share one attempt, which is canceled only when all of them have aborted. A failure is
- * reported to all waiting callers and is not cached.
+ * Concurrent callers share one attempt to open the resource. The attempt is canceled only when all callers
+ * have aborted. A failure is reported to all waiting callers and is not cached.
  */
 export class SharedResource<T> {
   readonly #open: (signal: AbortSignal) => Promise<T>
@@ -39,7 +39,7 @@ export class SharedResource<T> {
       pending.waiting -= 1
       if (pending.waiting === 0) {
         pending.stop.abort(signal.reason)
-        // The next caller starts a new attempt.
+        // Forget the canceled attempt, so that the next caller starts a new one.
         if (this.#pending === pending) this.#pending = null
       }
     }

@@ -5,11 +5,14 @@ import { shellQuote } from '../../../shared/text/shellQuote.ts'
 
 /** Describes how to start a script, and how to tell its output from any output of the user's shell profile. */
 export interface ShellCommand {
-  /** Arguments for `/bin/sh`. For portability, none contains a single quote, a newline or a `!` before a letter. */
+  /**
+   * Arguments for `/bin/sh`. They contain no single quote, no newline and no `!` before a letter, because
+   * login shells differ in how they handle those characters.
+   */
   readonly args: readonly string[]
   /**
-   * The first data written to stdin. It starts with the sudo password, sent twice, if the password is known.
-   * The marker, the script and any text input follow.
+   * The first data written to stdin. If a sudo password is used, it comes first and appears twice: once to
+   * verify it and once to run the script. A random marker line, the script and any text input follow.
    */
   readonly preface: string
   /**
@@ -17,22 +20,25 @@ export interface ShellCommand {
    * until the script exits.
    */
   readonly stream: string | AsyncIterable<Uint8Array> | null
-  /** Whether a watchdog stops the script when stdin closes. */
+  /** Whether a background process on the host (the watchdog) stops the script when stdin closes. */
   readonly hasWatchdog: boolean
   /** The line printed to stdout and stderr just before the script starts. */
   readonly scriptMarker: string
-  /** The line printed as soon as sh starts. Distinguishes a sudo failure from a missing shell. */
+  /**
+   * The line printed as soon as sh starts. If it appears without `scriptMarker`, the shell works but sudo
+   * failed.
+   */
   readonly shellMarker: string
 }
 
 /**
- * Switches to root if requested. Arguments: the inner script, the marker, the script's line count, the stdin
- * mode and the text input's line count.
+ * Builds the wrapper that starts `innerScript`, as root if requested. The wrapper takes five arguments:
+ * `innerScript`, the marker, the script's line count, the stdin mode and the text input's line count.
  */
 const buildOuterScript = (asRoot: boolean, hasPassword: boolean): string =>
   [
     'LC_ALL=C; export LC_ALL; s=$1; shift; echo; echo "$1-"; echo >&2; echo "$1-" >&2',
-    // Pass $$ as the process group to kill. It stays valid because sudo replaces this process through exec.
+    // `$$` tells `innerScript` which process group to kill on abort. `exec sudo` keeps the same process ID.
     ...(asRoot
       ? [
           `if [ "$(id -u)" -ne 0 ]; then command -v sudo >/dev/null || { echo there is no sudo >&2; exit 1; }; ${hasPassword ? sudoWithPassword : ''}exec sudo -n /bin/sh -c "$s" sh "$@" $$; fi`,
@@ -44,8 +50,8 @@ const buildOuterScript = (asRoot: boolean, hasPassword: boolean): string =>
 /**
  * sudo reads the password from stdin one byte at a time. After a wrong password, it would prompt twice more
  * and read lines of the script as passwords. A separate sudo process therefore verifies the password first.
- * That process is killed if it prompts again. Closing its stdin would count as another failed attempt, and
- * three failed attempts lock the account.
+ * If that process prompts again, it is killed. Merely closing its stdin would count as another failed
+ * attempt, and three failed attempts lock the account.
  */
 const sudoWithPassword = [
   'sudo -n /bin/sh -c : </dev/null >/dev/null 2>&1 || { (unset p; IFS= read -r p;',
@@ -56,8 +62,8 @@ const sudoWithPassword = [
 ].join(' ')
 
 /**
- * Reads the script line by line so that later input is not consumed. It first skips to the marker, because the
- * password is still unread if sudo did not prompt.
+ * Reads the caller's script from stdin and runs it. Reading line by line leaves the input after the script
+ * untouched. Lines before the marker are skipped, because they hold the password if sudo did not prompt.
  *
  * In `alone` mode, the script has no input. In `text` mode, its input is read line by line too. In both
  * modes, a watchdog then waits for stdin to close, which means that the connection dropped or the caller
@@ -79,7 +85,7 @@ const innerScript = [
   '[ $3 = text ] && { lines $4; t=${t%$n}; }',
   '[ $3 = stream ] || { exec 3<&0 </dev/null; (trap "" TERM; while read -r l; do :; done; kill -s TERM -- -$g; sleep 3; kill -s HUP -- -$g) <&3 >/dev/null 2>&1 & w=$! ; exec 3<&-; }',
   'if [ $3 = text ]; then printf %s "$t" | (eval "$s"); else (eval "$s"); fi; c=$?',
-  // Kill the watchdog before stdin closes, and hide the "Killed" message that bash would print.
+  // The script has finished, so kill the watchdog. Redirecting stderr hides bash's "Killed" message.
   'exec 2>/dev/null; [ -z "$w" ] || kill -s KILL $w; exit $c',
 ].join('; ')
 

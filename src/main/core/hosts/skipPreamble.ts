@@ -3,9 +3,8 @@ import type { ShellCommand } from './shellCommand.ts'
 
 export interface ScriptOutput {
   readonly chunks: AsyncIterable<Uint8Array>
-  /** Whether the script has started. */
   hasStarted(): boolean
-  /** Whether sh ran at all. */
+  /** Whether /bin/sh started, even if the script did not. */
   reachedShell(): boolean
   /** Returns sudo's output, which is everything printed after sh starts and before the script starts. */
   preamble(): string

@@ -15,7 +15,7 @@ afterEach(async () => {
   rmSync(folder, { recursive: true, force: true })
 })
 
-/** Starts an SSH server that builds each command's result by calling `respond` with the output marker. */
+/** Starts an SSH server that gets each command's result from `respond`. `marker` marks the start of output. */
 async function startHost(
   respond: (marker: string) => { stdout: string; stderr: string; status: number },
   refused = 0,
@@ -60,7 +60,7 @@ it('releases script slots if the server rejects every session', async () => {
   const host = await startHost(() => ({ stdout: '', stderr: '', status: 0 }), Number.POSITIVE_INFINITY)
   const shell = await host.shell(never)
   for (const _ of [1, 2]) {
-    // Fill every script slot.
+    // Start as many scripts as the host can run at once.
     const all = await Promise.allSettled(
       Array.from({ length: 5 }, () => shell.runOrThrow(':', { signal: never })),
     )

@@ -7,10 +7,10 @@ import type { RunningCommand } from './createShell.ts'
 
 /**
  * @param name the user and host for error messages
- * @param silence aborts when the host stops responding. The command fails locally right away and is stopped on
- * the host once the connection recovers.
- * @param release called when the session is free again or could not be opened
- * @throws AppError link.lost, or the signal's reason
+ * @param unresponsiveSignal aborts when the host stops responding. The caller gets an error immediately, but
+ * the command can only be stopped on the host after the connection recovers.
+ * @param release called when the SSH session has closed or could not be opened
+ * @throws AppError `link.lost`, or the abort reason if `signal` aborts
  */
 export async function startSshCommand(
   ssh: SshLink,
@@ -46,7 +46,8 @@ export async function startSshCommand(
       reject(new AppError('link.lost', `The connection to ${name} was lost while a command was running.`))
     }
     silence.addEventListener('abort', onLost, { once: true })
-    // Also read the exit code from 'close': a command that fails immediately emits 'exit' before a listener is added.
+    // Also read the exit code from 'close'. If a command fails immediately, 'exit' is emitted before the
+    // listener above is attached.
     channel.on('close', (code?: number | null) => {
       silence.removeEventListener('abort', onLost)
       hasExited = true
@@ -62,12 +63,12 @@ export async function startSshCommand(
     status,
     ended,
     kill: () => {
-      // If the command has a watchdog, closing stdin stops it. Otherwise, send a signal. OpenSSH 7.9+ forwards
-      // signals while stdin is open.
+      // If the command has a watchdog process, closing the channel is enough to stop it. Otherwise, send
+      // SIGTERM first, because OpenSSH (7.9 and later) forwards signals only while stdin is open.
       if (!hasExited && !command.hasWatchdog) channel.signal('TERM')
       channel.close()
-      // Unread data would keep the channel and its session open. An abandoned reader leaves a 'readable'
-      // listener behind, which prevents the stream from flowing.
+      // Discard the remaining output, because unread data would keep the SSH session open. First remove any
+      // 'readable' listener that a reader left behind, because it would keep the stream paused.
       for (const output of [channel, channel.stderr]) {
         output.removeAllListeners('readable')
         output.on('data', () => {})

@@ -20,8 +20,8 @@ import { CachedEngine } from './cachedEngine.ts'
 import type { HostTerminal } from './host.ts'
 
 /**
- * sshd allows 10 sessions per connection (MaxSessions): 5 for scripts, 1 for a long-running script, 3 for
- * Docker's dial-stdio and 1 for its ping.
+ * sshd allows 10 sessions per connection (MaxSessions). Swarmdeck uses up to 5 for scripts, 1 for a
+ * long-running script, 3 for Docker requests over `docker system dial-stdio`, and 1 to ping Docker.
  */
 const MAX_SCRIPTS = 5
 const MAX_LONG_RUNNING_SCRIPTS = 1
@@ -32,7 +32,7 @@ const SHORT_IDLE_TIMEOUT_MS = 60_000
 const sharedSessionLimits = { scripts: 3, dialStdio: 1 }
 /** Terminals and scripts share one concurrency limit. This many slots are reserved for scripts. */
 const RESERVED_SCRIPT_SLOTS = 2
-/** Grace period for builds, pulls and uploads while the host is not responding. */
+/** Builds, pulls and uploads fail if the host stays unresponsive for this long. */
 const TRANSFER_GRACE_MS = 60_000
 const POLL_INTERVAL_MS = 500
 
@@ -62,7 +62,7 @@ export class SshHostConnection {
   #resolveEnded = (): void => {}
   #isDraining = false
   #isClosed = false
-  /** The number of running or queued scripts and pending engine requests. */
+  /** Counts the scripts (running or queued), terminals, port forwards and `engine()` calls in progress. */
   #busy = 0
   #usedAt = performance.now()
   #currentIdleTimeoutMs: number
@@ -107,7 +107,7 @@ export class SshHostConnection {
     this.#startHeartbeat()
   }
 
-  /** @throws AppError link.lost, or the signal's reason */
+  /** Throws `link.lost` if the command cannot start, or the abort reason if `signal` aborts. */
   async start(command: ShellCommand, signal: AbortSignal, longRunning = false): Promise<RunningCommand> {
     const done = this.#use()
     try {
@@ -121,7 +121,8 @@ export class SshHostConnection {
         () => {
           release()
           done()
-          // The metrics reader has stopped, so close this connection sooner if it stays idle.
+          // The long-running script collects metrics. Once it stops, the connection is less likely to be
+          // needed, so shorten the idle timeout.
           if (longRunning && Number.isFinite(this.#idleMs))
             this.#currentIdleTimeoutMs = Math.min(this.#idleMs, SHORT_IDLE_TIMEOUT_MS)
         },
@@ -132,7 +133,7 @@ export class SshHostConnection {
     }
   }
 
-  /** @throws AppError terminal.tooMany, link.lost, or the signal's reason */
+  /** Throws `terminal.tooMany` or `link.lost`. If `signal` aborts, throws the abort reason. */
   async terminal(argv: readonly string[], size: TerminalSize, signal: AbortSignal): Promise<HostTerminal> {
     const name = hopName(this.#endpoint)
     if (this.#terminals >= this.#maxTerminals)
@@ -160,7 +161,7 @@ export class SshHostConnection {
     }
   }
 
-  /** @throws AppError port.closed, or the signal's reason */
+  /** Throws `port.closed` if the connection fails, or the abort reason if `signal` aborts. */
   async connect(address: string, port: number, signal: AbortSignal): Promise<Duplex> {
     const done = this.#use()
     try {
@@ -194,7 +195,10 @@ export class SshHostConnection {
     }
   }
 
-  /** Keeps the connection in use until the returned function is called. */
+  /**
+   * Listens on a port of the host. The connection does not count as idle until the returned function is
+   * called.
+   */
   async listen(port: number, onConnection: (socket: Duplex) => void): Promise<() => void> {
     const done = this.#use()
     try {

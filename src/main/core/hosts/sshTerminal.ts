@@ -6,8 +6,8 @@ import type { HostTerminal } from './host.ts'
 
 /**
  * @param name the user and host for error messages
- * @param release called once, when the session is free again
- * @throws AppError link.lost, or the signal's reason
+ * @param release called once, when the terminal's SSH session closes
+ * @throws AppError `link.lost`, or the abort reason if `signal` aborts
  */
 export async function openSshTerminal(
   ssh: SshLink,

@@ -18,7 +18,8 @@ export function sudoPasswordOf(endpoint: Endpoint, { sudo, hops }: EndpointSecre
 }
 
 /**
- * Returns `missing` if sudo requires a password, `refused` if the password was wrong, and null for other errors.
+ * Returns `missing` if sudo requires a password, `refused` if the password was wrong, and null for other
+ * errors.
  * Also matches the messages of sudo-rs (Ubuntu 25.10).
  */
 export function classifySudoError(output: string): 'missing' | 'refused' | null {
@@ -28,7 +29,7 @@ export function classifySudoError(output: string): 'missing' | 'refused' | null 
 
 interface Rejection {
   readonly error: AppError
-  /** A `performance.now()` timestamp. */
+  /** When the password may be tried again, as a `performance.now()` timestamp. */
   readonly until: number
 }
 
@@ -37,7 +38,7 @@ export class RejectedPasswords {
   readonly #key = randomBytes(32)
   readonly #rejections = new Map<string, Rejection>()
 
-  /** @param login for example `ops@10.20.0.12` */
+  /** @param userAtHost for example `ops@10.20.0.12` */
   get(login: string, password: string): Rejection | null {
     return this.#rejections.get(this.#digest(login, password)) ?? null
   }
@@ -53,7 +54,10 @@ export class RejectedPasswords {
   }
 }
 
-/** Verifies the sudo password once before scripts use it, so that concurrent failures cannot lock the account. */
+/**
+ * Verifies the sudo password once before any script uses it. Otherwise, concurrent scripts could each send a
+ * wrong password and lock the account.
+ */
 export class SudoPassword {
   readonly #password: string | null
   readonly #login: string
@@ -62,7 +66,7 @@ export class SudoPassword {
   #isVerified = false
   #rejection: Rejection | null = null
 
-  /** @param login for example `ops@10.20.0.12` */
+  /** @param userAtHost for example `ops@10.20.0.12` */
   constructor(password: string | null, login: string, rejectedPasswords: RejectedPasswords) {
     this.#password = password
     this.#login = login
@@ -70,21 +74,21 @@ export class SudoPassword {
     this.#rejection = password === null ? null : rejectedPasswords.get(login, password)
   }
 
-  /** Null if the password is unknown or is in its cooldown after a rejection. */
+  /** Null if the password is unknown, or if sudo rejected it too recently to try it again. */
   get password(): string | null {
     return this.#getCooldownError() === null ? this.#password : null
   }
 
   /**
    * @param attempt runs any command as root
-   * @throws AppError `host.rootNeeded`. During the cooldown, the original error is rethrown.
+   * @throws AppError `host.rootNeeded`. If sudo rejected the password recently, that earlier error is rethrown.
    */
   async verify(attempt: () => Promise<unknown>, signal: AbortSignal): Promise<void> {
     if (this.#password === null || this.#isVerified) return
     const release = await this.#lock.acquire(signal)
     const rejection = this.#getCooldownError()
     try {
-      // During the cooldown this runs without the password, in case passwordless sudo has been enabled.
+      // A recently rejected password is not sent. Try anyway, because sudo may no longer need a password.
       if (!this.#isVerified) await attempt()
       this.#isVerified = true
       this.#rejection = null
@@ -95,7 +99,10 @@ export class SudoPassword {
     }
   }
 
-  /** Starts the cooldown after a sudo failure. Even a verified password may have been changed on the server. */
+  /**
+   * Stops using the password for a while after sudo fails. This also applies to a password that worked
+   * earlier, because it may have been changed on the server.
+   */
   recordFailure(error: unknown): void {
     if (this.#password === null || !needsRoot(error) || this.#getCooldownError() !== null) return
     this.#isVerified = false

@@ -7,5 +7,8 @@ export interface RegistryAuthConfig {
   readonly serveraddress: string
 }
 
-/** Returns the X-Registry-Auth value for an image's registry, or null if this computer has no credentials for it. */
+/**
+ * Returns the X-Registry-Auth value for an image's registry, or null if this computer has no credentials for
+ * it.
+ */
 export type RegistryAuthProvider = (image: string) => Promise<string | null>

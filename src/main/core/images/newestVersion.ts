@@ -21,7 +21,7 @@ const BUILD_COUNTER = /(?<=-(?:r|ls))\d+(?=-|$)/g
 const toNumbers = (text = ''): number[] => (text === '' ? [] : text.split(/[.-]/).map(Number))
 
 /**
- * Null for `latest`, `stable`, dates such as `20240101`, and commits.
+ * Returns null if the tag is not a version, such as `latest`, `stable`, `20240101` or a commit hash.
  * @param path the repository, such as `library/postgres`
  */
 function parseVersion(tag: string, path = ''): Version | null {
@@ -39,7 +39,7 @@ function parseVersion(tag: string, path = ''): Version | null {
     tag,
     numbers,
     steps: postgis === null ? (isPostgres ? ['major'] : ['major', 'minor']) : ['major', 'major', 'minor'],
-    // Keeps calendar versions such as 2024.1 from counting as upgrades of 3.1.
+    // `first >= 1000` separates calendar versions, so that 2024.1 does not count as an upgrade from 3.1.
     kind: `${prefix} ${numbers.length} ${first >= 1000} ${fixed}`,
     alpine: toNumbers(ALPINE.exec(variant)?.[0]),
     builds: (variant.match(BUILD_COUNTER) ?? []).map(Number),
@@ -70,7 +70,10 @@ export function newestVersions(
   return found.map((each) => ({ tag: each.tag, step: each.step }))
 }
 
-/** Returns the newest tag allowed by `step` (patch, minor or major), or `tag` if there is no newer one. */
+/**
+ * Returns the newest patch upgrade, or also minor upgrade if `step` is `minor`. Returns `tag` if there is
+ * none.
+ */
 export const newestWithin = (
   tag: string,
   tags: readonly string[],

@@ -8,9 +8,9 @@ import { engineRequest } from '../docker/engineRequest.ts'
 import { toFamiliarImage, parseImage } from '../docker/imageReference.ts'
 
 export interface ResolvedImage {
-  /** The reference for the spec: `name:tag@sha256:…`, or `name:tag` if the lookup failed. */
+  /** The image reference for the service spec: `name:tag@sha256:…`, or `name:tag` if the lookup failed. */
   readonly image: string
-  /** For Placement.Platforms. If null, the platforms are unknown and the spec keeps its current list. */
+  /** The value for `Placement.Platforms`. Null if unknown, in which case the service keeps its current list. */
   readonly platforms: ReadonlyArray<{ readonly Architecture: string; readonly OS: string }> | null
   /** Why the digest is unavailable. Like the Docker CLI, Swarmdeck warns and continues. */
   readonly warning: string | null
@@ -21,7 +21,10 @@ export interface ResolvedImage {
    * copy.
    */
   readonly missing?: string
-  /** Set if the registry lookup failed. Automated updates must then stop. `reason` is a sentence fragment. */
+  /**
+   * Set if the registry lookup failed, in which case automated updates must not deploy the image. `reason` is
+   * worded so that it can be inserted into a longer message.
+   */
   readonly failure?: { readonly kind: 'unreachable' | 'refused' | 'missing'; readonly reason: string }
 }
 
@@ -33,8 +36,9 @@ const distributionSchema = z.looseObject({
 })
 
 /**
- * GET /distribution/{name}/json. If the registry is unavailable, returns the image unchanged with a warning. If it
- * rejects the credentials, retries anonymously so that expired credentials do not block a public image.
+ * Looks up the image with `GET /distribution/{name}/json`. If the registry is unavailable, returns the image
+ * without a digest and with a warning. If the registry rejects the credentials, retries anonymously, so that
+ * expired credentials do not block a public image.
  */
 export async function resolveImage(
   engine: Engine,
@@ -109,7 +113,8 @@ async function lookUp(
     ),
   )
   const platforms = (response.Platforms ?? []).map((each) => ({
-    // Omit `arm`: nodes report it as `armv7l`, so no node would match (swarmkit issue 2294).
+    // Leave the architecture empty for `arm` images. Nodes report `armv7l`, so the scheduler would find no
+    // node that matches `arm` (swarmkit issue 2294).
     Architecture: each.architecture?.toLowerCase() === 'arm' ? '' : (each.architecture ?? ''),
     OS: each.os ?? '',
   }))

@@ -7,9 +7,13 @@ import { startPeriodicJob } from './periodicJob.ts'
 export interface AppStatus {
   /** Work that quitting would interrupt, excluding the demo cluster. */
   readonly runningWork: readonly RunningWork[]
-  /** The number of automation rules, Git auto-deploys and similar background jobs, excluding the demo cluster. */
+  /**
+   * The number of automation rules, Git auto-deploys and similar background jobs, excluding the demo cluster.
+   */
   readonly enabledRules: number
-  /** The number of clusters with an enabled alert rule, excluding the demo and manually disconnected clusters. */
+  /**
+   * The number of clusters with an enabled alert rule, excluding the demo and manually disconnected clusters.
+   */
   readonly monitoredClusters: number
   /** The number of open, unmuted alerts, excluding the demo cluster. */
   readonly openAlerts: number
@@ -17,7 +21,7 @@ export interface AppStatus {
 
 type Counts = Omit<AppStatus, 'runningWork'>
 
-/** The counts are polled because another process on the same data folder can change them. */
+/** The counts are polled because another Swarmdeck process that shares the data folder can change them. */
 const POLL_INTERVAL_MS = 3_000
 
 export function watchStatus(
@@ -72,7 +76,7 @@ export function watchStatus(
       listeners.add(listener)
       return () => listeners.delete(listener)
     },
-    /** Stops reading the database. Running work is still reported. */
+    /** Stops reading the counts from the database, so that it can be closed. `runningWork` stays up to date. */
     freezeCounts: (): void => {
       isFrozen = true
       stopPolling()

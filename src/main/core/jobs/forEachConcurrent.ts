@@ -1,6 +1,6 @@
 /**
- * Runs `run` on every item, at most `concurrency` at a time. After an error, no more items are started. Rejects with
- * the first error only after the running items have finished, so that no work outlives the call.
+ * Runs `run` on every item, at most `concurrency` at a time. After an error, no more items are started.
+ * Rejects with the first error only after the running items have finished, so that no work outlives the call.
  */
 export async function forEachConcurrent<T>(
   items: readonly T[],

@@ -3,12 +3,12 @@ import type { Log } from '../deps.ts'
 export interface PeriodicJob {
   readonly intervalMs: number
   /**
-   * The job is skipped while this returns false. Several processes can share a data folder. Set this if only
-   * one of them may run the job.
+   * Set this if the job must run in only one of the Swarmdeck processes that share a data folder. Runs are
+   * skipped while this function returns false.
    */
   readonly holdsLease?: () => boolean
   readonly log: Log
-  /** Logged when a run fails. The job continues. */
+  /** Logged when a run fails. The job still runs again at the next interval. */
   readonly failureMessage: string
   /** Defaults to `error`. */
   readonly failureLevel?: 'warn' | 'error'
@@ -17,8 +17,8 @@ export interface PeriodicJob {
 }
 
 /**
- * The first run starts after one interval. A run is skipped if the previous run has not finished. The timer does not keep the
- * process alive.
+ * The first run starts after one interval. A run is skipped if the previous run has not finished. The timer
+ * does not keep the process alive.
  * @returns a function that stops the job
  */
 export function startPeriodicJob(job: PeriodicJob): () => void {

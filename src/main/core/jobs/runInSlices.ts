@@ -6,7 +6,7 @@ export type SliceableWork<Result> = Generator<void, Result, void>
 
 const SLICE_MS = 10
 
-/** Work that fits in one slice runs without a pause. */
+/** Runs `work` to completion, and yields to the event loop after every `SLICE_MS` of work. */
 export async function runInSlices<Result>(work: SliceableWork<Result>): Promise<Result> {
   for (let sliceStart = performance.now(); ;) {
     const step = work.next()

@@ -8,7 +8,7 @@ export class Semaphore {
     this.#free = count
   }
 
-  /** @returns a function that releases the slot. Throws the signal's reason if it aborts while waiting. */
+  /** Waits for a free slot and returns a function that releases it. Throws if `signal` aborts first. */
   async acquire(signal: AbortSignal): Promise<() => void> {
     signal.throwIfAborted()
     if (this.#free > 0) this.#free -= 1

@@ -14,7 +14,7 @@ export interface ShutdownSignals {
   readonly finished: AbortSignal
 }
 
-/** Allowed during shutdown, because the user may have to reconnect for the cleanup to finish. */
+/** These commands work during shutdown, because canceled operations may need a new connection to clean up. */
 const ALLOWED_COMMANDS = new Set(['connections.connect', 'connections.answer', 'connections.provideSecret'])
 
 export function guardHandlers<C extends Contract>(

@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { WakeDetector } from './wakeDetector.ts'
 
-it('reports a clock jump and a return to the network once each', () => {
+it('notifies once after the clock jumps, and once after the computer comes back online', () => {
   vi.useFakeTimers()
   let isOnline = true
   const watch = new WakeDetector(

@@ -4,7 +4,7 @@ import type { Log } from '../deps.ts'
 import { startPeriodicJob } from './periodicJob.ts'
 
 const POLL_INTERVAL_MS = 2_000
-/** Timers do not run during sleep, so a longer gap between two polls means that the computer slept. */
+/** Timers do not run during sleep. If two polls are further apart than this, the computer must have slept. */
 const SLEEP_GAP_MS = 20_000
 
 export class WakeDetector {

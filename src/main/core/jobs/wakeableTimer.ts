@@ -4,7 +4,7 @@ export class WakeableTimer {
   #endWait: (() => void) | null = null
   #pending = false
 
-  /** Ends the current wait. If there is none, the next wait returns immediately. */
+  /** Ends the current `wait()` call. If no call is waiting, the next call returns immediately. */
   wake(): void {
     this.#pending = true
     this.#endWait?.()

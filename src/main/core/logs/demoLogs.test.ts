@@ -54,7 +54,7 @@ it.each([
   for (const [task, all] of expectedByTask) {
     const shown = [...past, ...live].filter((line) => line.taskId === task).map((line) => line.at)
     const last = shown.at(-1) ?? ''
-    // Compare only the range that both reads cover.
+    // The logs were read twice at different times, so compare only the time range that both results cover.
     const both = all.filter((at) => at <= last)
     expect(shown.filter((at) => at >= (all[0] ?? ''))).toEqual(both)
     compared += both.length

@@ -24,7 +24,7 @@ export class FrameReader {
     return this.#isRaw ? this.#readRawLines() : this.#readFrames()
   }
 
-  /** Returns a final raw line that has no line break. */
+  /** Call at the end of the response. Returns the last line of TTY output if it has no trailing line break. */
   end(): Frame[] {
     const rest = this.#rest
     this.#rest = Buffer.alloc(0)

@@ -1,11 +1,12 @@
-// Parses `TIME DETAILS TEXT` frames into lines. Rejoins long lines that Docker split, and truncates them at 1 MiB.
+// Parses `TIME DETAILS TEXT` frames into lines. Rejoins long lines that Docker split, and truncates them at 1
+// MiB.
 import type { LogLine } from '../../../shared/model/logLine.ts'
 import type { Frame } from './frameReader.ts'
 
 export type Line = Omit<LogLine, 'seq'>
 
 export const MAX_LINE_BYTES = 1_048_576
-/** Docker splits longer lines into pieces of this size. */
+/** Docker splits a long log line into pieces of this size. */
 export const PIECE_BYTES = 16_384
 
 interface ParsedFrame extends LineOrigin {
@@ -20,7 +21,7 @@ interface PartialLine {
   bytes: number
 }
 
-/** Must be supplied for container logs, whose lines do not identify their task. */
+/** The task that wrote a line. Container logs do not include these IDs, so the caller must supply them. */
 export type LineOrigin = Pick<Line, 'taskId' | 'serviceId' | 'nodeId'>
 
 /** Parses the frames of one response, in order. */
@@ -31,9 +32,9 @@ export class LineReader {
    * the last piece ends with a line break.
    */
   readonly #unfinished = new Map<string, PartialLine>()
-  /** A cache, keyed by the raw details string. */
+  /** Caches the parsed task, service and node IDs, keyed by the DETAILS field of the frame. */
   readonly #writers = new Map<string, LineOrigin>()
-  /** The number of line fragments read so far. Docker splits long lines, and `tail` counts each fragment. */
+  /** The number of pieces read so far. Docker's `tail` option counts each piece of a long line as a line. */
   pieces = 0
 
   constructor(writer: LineOrigin | null = null) {
@@ -61,7 +62,8 @@ export class LineReader {
     // Bytes beyond the limit are counted but not stored.
     if (line.bytes <= MAX_LINE_BYTES) line.pieces.push(parsed.text)
     line.bytes += parsed.text.length
-    // Docker splits lines at PIECE_BYTES, so a shorter piece without a line break is a complete, final line.
+    // Docker splits lines only at PIECE_BYTES. A shorter line without a line break was therefore not split,
+    // and no further piece will follow.
     if (!ended && (continues || parsed.text.length >= PIECE_BYTES)) this.#unfinished.set(key, line)
     else {
       this.#unfinished.delete(key)

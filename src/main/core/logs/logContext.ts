@@ -31,21 +31,21 @@ export interface LogContext {
   readonly tasks: readonly Task[]
   readonly nodes: ReadonlyMap<string, SwarmNode>
   /**
-   * Direct connections to nodes, by node ID. Reading logs through a manager takes three times as long. It also
-   * fails if the node was recently disconnected.
+   * Direct connections to nodes, by node ID. They are preferred, because reading logs through a manager takes
+   * three times as long and fails if the node was recently disconnected.
    */
   readonly nodeEngines?: ReadonlyMap<string, Engine>
   /** Reconnects to the node, if the log target is a node. */
   readonly getTargetEngine?: ((signal: AbortSignal) => Promise<Engine>) | null
 }
 
-/** Null if the task's logs are read through the manager. */
+/** Returns the direct connection to the task's node, or null if logs must be read through the manager. */
 export const findNodeEngine = ({ nodeEngines }: LogContext, { nodeId }: Task): Engine | null =>
   (nodeId === null ? null : nodeEngines?.get(nodeId)) ?? null
 
 /**
- * Resolves names and ids.
- * @throws AppError `engine.notFound`
+ * Looks up the services or the task that a log query refers to by name or ID.
+ * @throws AppError `engine.notFound` if a service or the task does not exist
  */
 export async function findTarget(
   engine: Engine,
@@ -67,7 +67,7 @@ export async function findTarget(
   return { kind: 'services', ids: [...new Set(services.map((raw) => normalizeService(raw).id))] }
 }
 
-/** @throws AppError `engine.notFound` if the whole target has been removed */
+/** Throws `engine.notFound` if the task, the node or all of the requested services have been removed. */
 export async function readLogContext(
   engine: Engine,
   target: LogTarget,

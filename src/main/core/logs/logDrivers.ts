@@ -41,9 +41,9 @@ export const driverOfTask = (raw: unknown): LogDriver | null =>
   taskRecord.safeParse(raw).data?.Spec.LogDriver ?? null
 
 /**
- * Returns the swarm's default log driver (GET /swarm). If the swarm has none, uses the default of the
- * connected engine (GET /info). That default does not apply to tasks on other nodes, so the result is null
- * for them.
+ * Returns the swarm's default log driver (GET /swarm). If the swarm has none, each node uses its own
+ * default. Only the connected node's default is known (GET /info), so the result is null unless all tasks run
+ * on that node.
  */
 export async function getDefaultDriver(
   engine: Engine,
@@ -61,7 +61,10 @@ export async function getDefaultDriver(
   return info !== undefined && runsOnConnectedNode ? { name: info.LoggingDriver, options: {} } : null
 }
 
-/** These drivers support reading. For all others, Docker 20.10 and later keeps a local cache (dual logging). */
+/**
+ * Docker can read logs back from these drivers. For other drivers, it reads from a local cache (dual
+ * logging), which requires Docker 20.10 or later.
+ */
 const READABLE_DRIVERS: ReadonlySet<string> = new Set(['json-file', 'local', 'journald'])
 const supportsDualLogging = (version: string): boolean => {
   const [major = 0, minor = 0] = version.split('.').map(Number)

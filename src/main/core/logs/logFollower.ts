@@ -27,20 +27,20 @@ import { pause } from '../../../shared/util/pause.ts'
 
 const TASK_POLL_INTERVAL_MS = 2_000
 const SILENCE_THRESHOLD_MS = 30_000
-/** Overlap when a stream is reopened, to allow for clock differences between nodes. Duplicates are dropped. */
+/** A reopened stream starts this much earlier, because node clocks may differ. Duplicate lines are dropped. */
 const CLOCK_SKEW_MS = 5_000
 /**
- * The `tail` limit for a stream that is reopened after a short gap. Docker finds the last n lines quickly.
- * With only a timestamp, it would scan the whole log file, which can be gigabytes.
+ * The `tail` option for a stream that is reopened after a short interruption. Docker finds the last n lines
+ * quickly. With only `since`, it would scan the whole log file, which can be gigabytes.
  */
 const RECENT_TAIL_LINES = 20_000
-/** A task is assumed to write at most RECENT_TAIL_LINES in this time. */
+/** The longest interruption that `RECENT_TAIL_LINES` is assumed to cover. Longer ones use `tail: 'all'`. */
 const RECENT_GAP_MS = 10_000
 /** How long Swarm can take to mark a disconnected node as down. */
 const NODE_DOWN_DELAY_MS = 60_000
 /** If there are too few sockets for one stream per service, each service is polled at this interval instead. */
 const LOG_POLL_INTERVAL_MS = 1_000
-/** The number of lines per task that a poll requests first. Larger tails are slower for the node. */
+/** A poll first requests this many lines per task, and more only if needed, because large requests are slow. */
 const POLL_TAIL_LINES = 1_000
 
 export type EngineProvider = (signal: AbortSignal) => Promise<Engine>
@@ -48,8 +48,8 @@ export type EngineProvider = (signal: AbortSignal) => Promise<Engine>
 /** The log stream of one service, task or container. */
 interface FollowedStream extends Pick<LogRequest, 'kind' | 'id' | 'writer'> {
   /**
-   * The timestamp of the newest line, in epoch milliseconds. Until the first line arrives, this is the start
-   * time.
+   * The timestamp of the newest line, in epoch milliseconds. Until the first line arrives, this is the time at
+   * which live streaming started.
    */
   newest: number
   /** When the stream was last known to be up to date, in epoch milliseconds on the local clock. */
@@ -73,11 +73,13 @@ export class LogFollower {
   readonly #initialTasks: readonly Task[]
   readonly #streams = new Map<string, FollowedStream>()
   readonly #pendingWork = new Set<Promise<void>>()
-  /** Service names by ID. */
   readonly #names = new Map<string, string>()
-  /** The last reported state by task ID: true if the task has stopped. */
+  /**
+   * For each task that was reported to the client, whether the task had stopped at that time. Keyed by task
+   * ID.
+   */
   readonly #reportedTasks = new Map<string, boolean>()
-  /** Tasks whose output was complete when last read. */
+  /** Stopped tasks whose logs do not need to be read again. */
   readonly #finished: Set<string>
   /** For each unreachable node, the start of the gap in its logs, in epoch milliseconds. */
   readonly #unreachableSince = new Map<string, number>()
@@ -204,7 +206,7 @@ export class LogFollower {
   ): Promise<void> {
     const { kind, id, writer } = stream
     const since = toUnixSeconds(from - CLOCK_SKEW_MS)
-    // True on the first open and after a short gap.
+    // If the stream is new or was interrupted only briefly, the end of the log contains all missing lines.
     const isRecent = stream.newest - from < RECENT_GAP_MS && Date.now() - stream.completeAt < RECENT_GAP_MS
     const request = {
       kind,
@@ -240,7 +242,7 @@ export class LogFollower {
     }
   }
 
-  /** Polls tasks and nodes to fill the gaps that the streams leave. */
+  /** Polls tasks and nodes to detect and fetch log lines that Docker's streams did not deliver. */
   async #pollTasks(signal: AbortSignal): Promise<void> {
     let checkedAt = Date.now()
     while (!signal.aborted && !this.#isDone) {
@@ -288,11 +290,13 @@ export class LogFollower {
       this.#names.set(id, name)
       if (this.#getNodeEngine === null) this.#startStream({ kind: 'service', id }, signal)
     }
-    // There are now too many streams, so switch to polling.
+    // There are now more streams than sockets available. Abort the streams, so that they restart as polls.
     if (before <= maxStreams && this.#streams.size > maxStreams) this.#abortStreams()
   }
 
-  /** Keeps one stream per running container. `#drainStoppedTasks` reads the last lines of stopped containers. */
+  /**
+   * Keeps one stream per running container. `#drainStoppedTasks` reads the last lines of stopped containers.
+   */
   #syncContainers(tasks: readonly Task[], signal: AbortSignal): void {
     const alive = tasks.filter((task) => !hasEnded(task.phase)).map((task) => getLogSource(task, true))
     for (const { id, attempt } of this.#streams.values()) {
@@ -325,7 +329,10 @@ export class LogFollower {
     if (tasks.length > 0) this.#emit({ tasks })
   }
 
-  /** Reads the remaining lines of each stopped task. When following a single task, this also ends the log stream. */
+  /**
+   * Reads the remaining lines of each stopped task. If that task is the only one being viewed, streaming
+   * ends.
+   */
   async #drainStoppedTasks(engine: Engine, context: LogContext, signal: AbortSignal): Promise<void> {
     for (const task of context.tasks) {
       if (!hasEnded(task.phase) || this.#finished.has(task.id) || !isReachable(context, task)) continue
@@ -338,8 +345,8 @@ export class LogFollower {
   }
 
   /**
-   * Reads the lines after the task's last delivered line.
-   * @returns a note if lines are missing
+   * Reads the lines of a stopped task that have not been delivered yet.
+   * @returns a message for the user if the lines could not be read, otherwise null
    */
   async #readRest(
     engine: Engine,
@@ -373,7 +380,7 @@ export class LogFollower {
    * streaming their logs.
    */
   async #checkSilentTasks(engine: Engine, context: LogContext, signal: AbortSignal): Promise<void> {
-    // Container logs do not use Swarm log subscriptions.
+    // Only streams that go through a manager stall in this way. Direct streams from a node need no check.
     if (this.#getNodeEngine !== null) return
     const now = Date.now()
     const silent = context.tasks
@@ -430,7 +437,7 @@ export class LogFollower {
   }
 }
 
-/** Reserves half of the sockets for other requests. */
+/** Log streams may use only half of the connection's sockets, so that other requests are not blocked. */
 const maxStreams = ({ maxSockets }: Engine): number =>
   maxSockets === undefined ? Infinity : Math.max(1, Math.floor(maxSockets / 2))
 
@@ -441,7 +448,10 @@ function reopenStream(stream: FollowedStream, from: number): void {
   stream.attempt.abort()
 }
 
-/** Returns null if any task reaches the tail limit, because it may have more lines. */
+/**
+ * Reads the last `tail` lines of each task. Returns null if a task reaches that limit and may have more
+ * lines.
+ */
 async function readShortTail(
   engine: Engine,
   request: LogRequest & { readonly tail: number },

@@ -202,7 +202,7 @@ describe('mergeByTime', () => {
 })
 
 describe('live lines', () => {
-  it('wait for those of other nodes and come out in order', () => {
+  it('are held briefly, so that lines from different nodes are delivered in time order', () => {
     const arrived = [line(3), line(1, 't2'), line(2), line(9)].map((each, i) => ({
       line: each,
       stamp: toSortKey(each.at),

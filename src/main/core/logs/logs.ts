@@ -11,7 +11,10 @@ import { getDefaultDriver, findLogDriverProblem, type LogDriverProblem } from '.
 import { readManagerTime } from '../state/read/managerTime.ts'
 import { hasEnded } from '../state/taskPhase.ts'
 
-/** Timeouts for connecting directly to a node. After a timeout, its logs are read through the manager. */
+/**
+ * Timeouts for connecting directly to a node. If that times out, the node's logs are read through the
+ * manager.
+ */
 const TARGET_NODE_TIMEOUT_MS = 8_000
 const NODE_TIMEOUT_MS = 2_000
 /** Larger batches would block the UI. */
@@ -20,14 +23,15 @@ const BATCH_LINES = 500
 const DIRECT_READ_THRESHOLD_LINES = 5_000
 
 /**
- * Yields log lines and notes about gaps. Yields `live` once the history is complete. A slow consumer applies
- * backpressure, so no lines are dropped.
- * If `follow` is false, the stream ends after the history. Otherwise, it ends when the target task finishes.
- * Uses GET /services/ID/logs and /tasks/ID/logs.
+ * Yields log lines, and notes that tell the user about missing lines. A slow consumer applies backpressure,
+ * so no lines are dropped. Uses GET /services/ID/logs and /tasks/ID/logs.
+ * If `follow` is false, the stream ends after the history. Otherwise, it yields a `live` item and continues
+ * with new lines until the requested task finishes or the requested service, stack or node is removed.
  * @param getEngine called again after a lost connection, so that live logs resume after a reconnect
- * @param getNodeEngine connects directly to a node, to read its logs or a large number of lines. If that
- * fails, the logs are read through the manager.
- * @throws AppError `engine.notFound`; `link.lost` while reading the history
+ * @param getNodeEngine connects directly to a node. It is used if the query is for one node or for many
+ * lines. If the direct connection fails, the logs are read through the manager.
+ * @throws AppError `engine.notFound` if the target does not exist, or `link.lost` if the connection drops
+ * while the history is being read
  */
 export async function* readLogs(
   getEngine: EngineProvider,
@@ -119,8 +123,8 @@ async function connectToNodes(
 }
 
 /**
- * Finds services whose log driver prevents reading.
- * @param isEmpty true if no lines were read. The default log driver is then checked too.
+ * Finds the services whose logs Docker cannot read because of their log driver.
+ * @param isEmpty true if no lines were read. Only in that case is the default log driver checked too.
  */
 async function findUnreadable(
   engine: Engine,

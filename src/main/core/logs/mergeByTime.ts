@@ -1,9 +1,9 @@
-// Merges sorted logs. Each log is opened only when the merge reaches its start time and is read incrementally, so memory
-// use does not grow with the length of the logs.
+// Merges several sorted logs into one. Each log is opened only when the merge reaches its start time, and
+// is read in batches. Memory use therefore does not grow with the length of the logs.
 import { toSortKey, type Line } from './lineReader.ts'
 
 export interface TimedSource {
-  /** The start time as a sort key. No line in this log is older. */
+  /** The time at which this log starts, in `toSortKey` format. None of its lines is older. */
   readonly from: string
   open(): AsyncIterable<readonly Line[]>
 }

@@ -11,7 +11,7 @@ import { LineReader, type Line, type LineOrigin } from './lineReader.ts'
 export interface LogRequest {
   readonly kind: 'service' | 'task' | 'container'
   readonly id: string
-  /** Only for container logs. */
+  /** The task that owns the container. Set only for container logs, whose lines do not identify their task. */
   readonly writer?: LineOrigin
   readonly follow: boolean
   readonly tail: number | 'all'
@@ -22,10 +22,10 @@ export interface LogRequest {
 }
 
 /**
- * Yields batches of lines, with backpressure. Returns the number of line fragments read
- * (`LineReader.pieces`), which is the unit of Docker's `tail` option.
- * @throws AppError `engine.notFound`, `link.lost`, and others. Reading can also throw `timeout` if the stream is idle, or
- * `engine.failed` with Docker's message.
+ * Opens the log. `batches` yields the lines with backpressure. Its return value is the line count as Docker's
+ * `tail` option counts it: Docker splits long lines and counts each piece.
+ * Opening throws request errors such as `engine.notFound` or `link.lost`. Reading `batches` can also throw
+ * `timeout` if no data arrives, or `engine.failed` if Docker reports an error in the stream.
  */
 export async function openLog(
   engine: Engine,
@@ -79,7 +79,7 @@ async function* readBatches(
   return lines.pieces
 }
 
-/** A node's engine serves logs by container, and a manager serves them by task. */
+/** Selects the logs endpoint for a task: the container's if connected directly to its node, else the task's. */
 export const getLogSource = (task: Task, isDirect: boolean): Pick<LogRequest, 'kind' | 'id' | 'writer'> =>
   isDirect && task.containerId !== null
     ? {

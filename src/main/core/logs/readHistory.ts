@@ -1,5 +1,5 @@
-// Reads log history in time order across tasks. Docker returns a service's lines grouped by node, so each task is read
-// separately and the results are merged.
+// Reads log history in time order across tasks. Docker returns a service's lines grouped by node, so each
+// task is read separately and the results are merged.
 import { AppError } from '../../../shared/errors.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import type { Engine } from '../docker/engine.ts'
@@ -10,7 +10,7 @@ import { getLogSource, openLog } from './openLog.ts'
 import { isReachable, nodeName, findNodeEngine, type LogContext } from './logContext.ts'
 import type { SeenLines } from './seenLines.ts'
 
-/** Sorted lines, a note about a gap, or tasks that have started or stopped. */
+/** One of: a sorted batch of lines, a message for the user, or tasks that have started or stopped. */
 export type LogEvent = readonly Line[] | string | { readonly tasks: readonly Task[] }
 
 export interface HistoryRequest {
@@ -20,18 +20,24 @@ export interface HistoryRequest {
 
 /** The limit for sorting in memory. Longer logs are merged as they stream in. */
 const MAX_SORTED_LINES = 200_000
-/** A dial-stdio connection has few channels, and other requests need some of them. */
+/**
+ * `docker system dial-stdio` uses one SSH session per request. This limit leaves sessions for other requests.
+ */
 const MAX_CONCURRENT_READS = 6
-/** Idle timeout after which a node counts as unreachable. Large reads use the longer timeout below. */
+/** A node that sends no data for this long counts as unreachable. Large reads use the longer timeout below. */
 const IDLE_TIMEOUT_MS = 10_000
 const LONG_IDLE_TIMEOUT_MS = 60_000
 const RECONNECT_TIMEOUT_MS = 15_000
 const MAX_CLOCK_SKEW_MS = 300_000
-/** Added to `tail` so that the first line is complete. Docker splits long lines and counts each piece as a line. */
+/**
+ * Docker splits long lines, and `tail` counts each piece as a line, so a response can start mid-line. This
+ * many extra pieces are requested to get the complete first line.
+ */
 const EXTRA_TAIL_PIECES = MAX_LINE_BYTES / PIECE_BYTES
 
 /**
- * Records every line in `seen`. If a task's logs cannot be read, yields a note instead of throwing.
+ * Yields the existing log lines and records them in `seen`, so that live streaming does not repeat them. If
+ * a task's logs cannot be read, yields a message for the user instead of throwing.
  * @throws AppError `link.lost`, `cancelled`
  */
 export async function* readHistory(
@@ -77,7 +83,9 @@ function* describeUnreachableNodes(context: LogContext): Generator<string, void,
   for (const node of lost) yield `${node} is unreachable, so its logs are missing`
 }
 
-/** Returns whether older lines were left out. */
+/**
+ * Reads the last `tail` lines of each task and yields them in time order. Returns true if older lines exist.
+ */
 async function* readAndSort(
   engine: Engine,
   tasks: readonly Task[],
@@ -128,8 +136,8 @@ async function readTail(
   let next = await batches.next()
   for (; next.done !== true; next = await batches.next()) for (const line of next.value) lines.push(line)
   if (failures.length > 0 && context.getTargetEngine && findNodeEngine(context, task) === null) {
-    // Connect to the node directly. After an outage, a direct connection recovers much sooner than log access
-    // through a manager.
+    // Reading through the manager failed, so retry with a direct connection to the node. After an outage,
+    // a direct connection recovers much sooner.
     const limit = AbortSignal.any([signal, AbortSignal.timeout(RECONNECT_TIMEOUT_MS)])
     const nodeEngine = await context.getTargetEngine(limit).catch(() => null)
     if (nodeEngine !== null && task.nodeId !== null) {
@@ -163,7 +171,7 @@ function toTimedSource(
   }
 }
 
-/** Yields one task's lines and returns the number of pieces read. Adds a note if the read fails. */
+/** Yields one task's lines and returns `LineReader.pieces`. If the read fails, adds a message to `notes`. */
 async function* readTask(
   engine: Engine,
   task: Task,
@@ -202,7 +210,7 @@ export const simplifyManagerError = (message: string): string =>
  */
 export function describeReadFailure(error: unknown, node: string, isDirect = false): string | null {
   if (!(error instanceof AppError)) throw error
-  // Only the connection to this node was lost.
+  // A lost direct connection affects only this node, so reading can continue for the other nodes.
   if (isDirect && error.code === 'link.lost') return `${node} is not responding, so its logs are missing`
   switch (error.code) {
     case 'engine.notFound':

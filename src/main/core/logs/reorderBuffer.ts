@@ -1,5 +1,5 @@
-// Briefly holds live log lines so that lines from several nodes come out in time order. The buffer is bounded: writers
-// wait while it is full, which applies backpressure to Docker.
+// Briefly holds live log lines so that lines from several nodes come out in time order. The buffer is
+// bounded: writers wait while it is full, which applies backpressure to Docker.
 import { WakeableTimer } from '../jobs/wakeableTimer.ts'
 import { toSortKey, type Line } from './lineReader.ts'
 
@@ -12,7 +12,7 @@ export interface BufferedLine {
 
 /** How long a line waits for earlier lines from other nodes. */
 const REORDER_DELAY_MS = 250
-/** Throttles `take`, because each call scans the whole buffer and sends a message to the client. */
+/** Throttles `take`, because each call scans the whole buffer and results in a message to the client. */
 const MIN_TAKE_INTERVAL_MS = 50
 const MAX_LINES = 4_000
 const MAX_CHARS = 16_000_000
@@ -21,7 +21,7 @@ export class ReorderBuffer {
   #lines: BufferedLine[] = []
   #chars = 0
   #closed = false
-  /** From `performance.now()`, which is monotonic. */
+  /** When lines were last taken from the buffer, as a `performance.now()` timestamp. */
   #takenAt = 0
   readonly #filled = new WakeableTimer()
   #waiting: (() => void)[] = []
@@ -38,7 +38,7 @@ export class ReorderBuffer {
     return this.#lines.length >= MAX_LINES || this.#chars >= MAX_CHARS
   }
 
-  /** Releases the remaining lines without delay. */
+  /** After this call, `take` returns the remaining lines without waiting for `REORDER_DELAY_MS`. */
   close(): void {
     this.#closed = true
     this.#filled.wake()
@@ -93,8 +93,8 @@ export class ReorderBuffer {
 }
 
 /**
- * Extracts and sorts the lines that are ready to send. A line is ready when its reorder delay has passed.
- * All lines with earlier timestamps are then ready too.
+ * Extracts and sorts the lines that are ready to send. A line is ready if it arrived no later than
+ * `arrivalCutoff`. To keep the output in order, all lines with earlier log timestamps are sent with it.
  */
 export function splitReady(
   lines: readonly BufferedLine[],

@@ -28,7 +28,7 @@ export interface SearchedCluster {
 type SearchCriteria = Pick<LogSearchQuery, 'holds' | 'matchCase'> & { readonly since: string | null }
 
 /**
- * Ends once all nodes were searched.
+ * Searches all nodes, then yields the matching lines in time order.
  * @throws AppError `engine.notFound`, `link.lost`
  */
 export async function* searchHistory(
@@ -156,7 +156,7 @@ async function* splitLines(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<st
   if (partial.length > 0) yield Buffer.concat(partial).toString('utf8')
 }
 
-/** Returns null for messages from docker itself, which have no timestamp. */
+/** Parses one line of the script's output. Returns null for Docker CLI messages, which have no timestamp. */
 function parseMatch(line: string, tasks: readonly Task[]): Line | null {
   const [, number = '', stream, at = '', text = ''] = /^(\d+) ([oe]) (\d{4}-\S+Z) ?([^]*)$/.exec(line) ?? []
   const task = tasks[Number(number)]
@@ -173,8 +173,8 @@ function parseMatch(line: string, tasks: readonly Task[]): Line | null {
 }
 
 /**
- * Reads all lines through the manager and adds the matches to `found`.
- * @returns a note if lines are missing
+ * Downloads a task's logs through the manager and adds the matching lines to `found`.
+ * @returns a message for the user if the logs could not be read, otherwise null
  */
 async function searchTask(
   engine: Engine,

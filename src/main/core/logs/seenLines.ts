@@ -1,5 +1,5 @@
-// Deduplicates lines that a reopened log stream repeats. Docker preserves order within one task and stream, so it is
-// enough to track the newest timestamp and the number of lines with that timestamp.
+// Drops the lines that Docker sends again when a log stream is reopened. A task's stdout and stderr each
+// arrive in order, so it is enough to track the newest timestamp and how many lines have that timestamp.
 import { toSortKey, type Line } from './lineReader.ts'
 
 interface Newest {
@@ -12,12 +12,12 @@ export class SeenLines {
   readonly #floors = new Map<string, string>()
   readonly #floor: string
 
-  /** @param since older lines are excluded. Null includes all lines. */
+  /** @param since lines older than this timestamp are dropped. Pass null to keep all lines. */
   constructor(since: string | null) {
     this.#floor = since === null ? '' : toSortKey(since)
   }
 
-  /** Excludes the task's lines before `at`. */
+  /** Makes the filters drop this task's lines that are older than the given timestamp. */
   setFloor(taskId: string, at: string): void {
     this.#floors.set(taskId, toSortKey(at))
   }
@@ -29,7 +29,9 @@ export class SeenLines {
     return newest === '' ? null : `${newest}Z`
   }
 
-  /** Whether the line was excluded on purpose, and so does not count as missing. */
+  /**
+   * Whether the line is older than the requested range. Such a line is dropped on purpose and is not missing.
+   */
   isOld(line: Line): boolean {
     return this.#isBefore(line.taskId, toSortKey(line.at))
   }
@@ -38,10 +40,13 @@ export class SeenLines {
     return at < this.#floor || at < (this.#floors.get(taskId) ?? '')
   }
 
-  /** Create one filter per response. The filter records each line and returns whether it is new. */
+  /**
+   * Returns a filter that records each line and reports whether it is new. Use one filter per Docker
+   * response.
+   */
   createFilter(): (line: Line) => boolean {
     const sources = new Map<string, Newest & { readonly key: string }>()
-    /** Cached from the previous line, because consecutive lines usually have the same source. */
+    /** Consecutive lines usually come from the same task and stream, so remember both to avoid a map lookup. */
     let taskId = ''
     let stream = ''
     let current = { key: '', stamp: '', count: 0 }

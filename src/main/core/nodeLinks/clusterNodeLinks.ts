@@ -1,4 +1,5 @@
-// The node connections of one cluster: its known nodes, their routes and the open hosts.
+// Manages the connections to the nodes of one cluster. A route is one method of connecting to a node, such as
+// direct SSH or SSH through a manager.
 import { AppError } from '../../../shared/errors.ts'
 import { isLive, type Endpoint, type SshHop, type UnusableManager } from '../../../shared/model/connection.ts'
 import type { NodeLink, NodeLinkState } from '../../../shared/model/nodeLink.ts'
@@ -35,7 +36,9 @@ export interface ClusterNodeLinksDeps {
   readonly secrets: Secrets
   readonly openHost: OpenHost
   readonly transportDeps: TransportDeps
-  /** Returns the cluster connection's current route. Errors: `connection.notFound`. */
+  /**
+   * Returns the cluster's current endpoint and secrets. Throws `connection.notFound` if it has been removed.
+   */
   route(): CurrentRoute
   snapshot(): NodesSnapshot | null
   readonly engine: (signal: AbortSignal) => Promise<Engine>
@@ -48,8 +51,8 @@ const MEMBERSHIP_CHECK_TIMEOUT_MS = 1_500
 const MAX_CONCURRENT_NODES = 12
 const BACKGROUND_TEST_TIMEOUT_MS = 60_000
 /**
- * A booting server drops SSH connections without rejecting the credentials. Swarmdeck retries after this
- * delay.
+ * A booting server can drop an SSH connection during login, which looks like an authentication failure. The
+ * credentials were not actually rejected, so they may be tried again after this delay.
  */
 const INCONCLUSIVE_AUTH_RETRY_MS = 60_000
 
@@ -73,7 +76,6 @@ export class ClusterNodeLinks {
   readonly #known: KnownNodes
   readonly #customRoutes: CustomRoutes
   readonly #routes: NodeRoutes
-  /** Nodes of a demo swarm. */
   readonly #simulated = new Set<string>()
   readonly #nodes = new Map<string, NodeConnection>()
   readonly #listeners = new Set<() => void>()
@@ -111,8 +113,8 @@ export class ClusterNodeLinks {
   }
 
   /**
-   * Updates the node connections after the cluster state or endpoint changes, or the user disconnects or
-   * reconnects. State is updated synchronously. The promise resolves once obsolete connections are closed.
+   * Call this when the cluster state or endpoint changes, and when the user disconnects or reconnects. The node
+   * list is updated synchronously. The promise resolves once obsolete connections to nodes are closed.
    */
   async sync(): Promise<void> {
     const closing: Array<Promise<void>> = []
@@ -154,13 +156,19 @@ export class ClusterNodeLinks {
     return other === null ? this.#savedHost() : this.host(other.nodeId, signal)
   }
 
-  /** Returns all known managers except the one at the saved address. */
+  /**
+   * Returns the managers available for failover: all known managers except the one in the connection
+   * settings.
+   */
   otherManagers(): readonly LinkRow[] {
     const saved = this.#savedNode()
     return this.#known.all().filter(({ manager, nodeId }) => manager && nodeId !== saved)
   }
 
-  /** See AllNodeLinks.otherManager. */
+  /**
+   * Returns the first manager from `otherManagers` that responds, or null if that list is empty. Throws
+   * `NoFallbackManagerError` if none responds.
+   */
   async otherManager(signal: AbortSignal): Promise<FallbackManager | null> {
     const others = this.otherManagers()
     if (others.length === 0) return null
@@ -188,19 +196,19 @@ export class ClusterNodeLinks {
     }
   }
 
-  /** Tests the routes to managers that have never been reached. */
+  /** Connects to each manager that has never been reached, so that a failover knows how to reach it. */
   async verifyManagerRoutes(): Promise<void> {
     const unverified = this.#known.all().filter(({ manager, way }) => manager && way === null)
     for (const { nodeId } of unverified) {
       if (this.#nodes.has(nodeId)) continue
-      // The error is recorded in the node's state.
+      // The error can be ignored here, because the node's connection state already records it.
       await this.hostUnlessRefused(nodeId, AbortSignal.timeout(BACKGROUND_TEST_TIMEOUT_MS)).catch(() => {})
     }
   }
 
   /**
-   * Checks that Docker responds on the last working route to this manager. Returns null if no route has worked
-   * before. The node ID is not verified, because that takes 20 s if the swarm has no leader.
+   * Connects to a manager with the method that worked last time, and checks that Docker responds. Returns null
+   * if no method has worked before. The node ID is not verified, because that takes 20 s without a leader.
    */
   async #tryKnownRoute(row: LinkRow, signal: AbortSignal): Promise<RouteCandidate | null> {
     const way = (await this.#routes.getCandidates(row)).find(
@@ -232,13 +240,18 @@ export class ClusterNodeLinks {
     return way
   }
 
-  /** Returns the hostname of the node at the connection's saved address. Returns null if that node is unknown. */
+  /**
+   * Returns the hostname of the node that the connection settings point to, or null if that node is unknown.
+   */
   savedName(): string | null {
     const saved = this.#savedNode()
     return (saved !== null && this.#known.find(saved)?.hostname) || null
   }
 
-  /** Returns the ID of the node at the saved address, even during a failover. */
+  /**
+   * Returns the ID of the node that the connection settings point to, even while a fallback manager is in
+   * use.
+   */
   #savedNode(): string | null {
     return this.#deps.route().nodeId ?? this.#known.connected
   }
@@ -274,7 +287,7 @@ export class ClusterNodeLinks {
     this.#nodes.get(this.#known.get(node).nodeId)?.answer(askId, answers)
   }
 
-  /** See AllNodeLinks.connectAll. */
+  /** Connects to all ready nodes that are not connected yet. Never prompts or retries rejected credentials. */
   async connectAll(): Promise<void> {
     const isMissing = (nodeId: string): boolean => {
       const state = this.#nodes.get(nodeId)?.state
@@ -282,8 +295,8 @@ export class ClusterNodeLinks {
       return (
         state === undefined ||
         state.state === 'untested' ||
-        // Retry nodes that required an authentication prompt. They may now be able to reuse the SSH session of the
-        // cluster connection.
+        // Retry every failure except rejected credentials. A node that needed a login prompt may now work,
+        // because it can reuse the SSH session of the cluster connection.
         (state.state === 'failed' && state.error.code !== 'ssh.authFailed')
       )
     }
@@ -292,7 +305,7 @@ export class ClusterNodeLinks {
     await Promise.all(
       missing.map(async ({ id }) => {
         const release = await this.#slots.acquire(new AbortController().signal)
-        // The error is recorded in the node's state.
+        // The error can be ignored here, because the node's connection state already records it.
         await this.host(id, AbortSignal.timeout(BACKGROUND_TEST_TIMEOUT_MS)).catch(() => {})
         release()
       }),
@@ -307,7 +320,10 @@ export class ClusterNodeLinks {
     await Promise.all(waiting.map((node) => node.test(AbortSignal.timeout(BACKGROUND_TEST_TIMEOUT_MS))))
   }
 
-  /** Tests and saves a custom route. Missing secrets are copied from a saved route for the same account. */
+  /**
+   * Tests and saves a custom endpoint for a node. If a secret is omitted, the saved secret for the same SSH
+   * account is used.
+   */
   async set(name: string, given: Endpoint, signal: AbortSignal): Promise<NodeLink> {
     const row = this.#known.get(name)
     const { endpoint, ...typed } = splitEndpoint(given)
@@ -326,7 +342,7 @@ export class ClusterNodeLinks {
     return this.link(row.nodeId)
   }
 
-  /** See NodeLinks.setLogin. */
+  /** Like `set`, but takes an SSH host and account. Tries direct SSH first, then SSH through the manager. */
   async setLogin(name: string, given: SshHop, signal: AbortSignal): Promise<NodeLink> {
     const row = this.#known.get(name)
     if (this.#simulated.has(row.nodeId))
@@ -390,7 +406,7 @@ export class ClusterNodeLinks {
     const node = new NodeConnection(nodeId, {
       candidates: () => this.#routes.getCandidates(this.#known.get(nodeId)),
       open: ({ way, endpoint, secrets }) => {
-        // Demo nodes have fake addresses, regardless of the endpoint used to reach the demo.
+        // Demo nodes have fake addresses, so never connect to them, even if the endpoint's kind is not `demo`.
         if (this.#simulated.has(nodeId))
           return simulatedHost(hostAddress(endpoint), nodeId, this.#deps.engine)
         if (way === 'connection') return this.#savedHost()

@@ -7,7 +7,10 @@ export function connectNodes(
   clusters: Pick<LinkedClusters, 'all' | 'snapshot' | 'onChange'>,
   links: Pick<AllNodeLinks, 'connectAll'>,
 ): () => void {
-  /** The time at which each cluster last connected. It is used to connect to the nodes only once per reconnect. */
+  /**
+   * When each cluster last connected. A change means that it has reconnected, so its nodes are connected
+   * again.
+   */
   const lastHandledSince = new Map<string, string>()
   return clusters.onChange(() => {
     for (const { id } of clusters.all()) {

@@ -36,18 +36,18 @@ describe('a custom route', () => {
     expect(await fixture.testNode('n3')).toMatchObject({ way: 'direct', own: null })
     expect(fixture.opened[0]?.host.closed).toBe(true)
   })
-  it('keeps the saved password for the same login if none is given', async () => {
+  it('keeps the saved password for the same SSH account if no password is given', async () => {
     await fixture.links.set(id, 'n3', customEndpoint, never)
     await fixture.links.set(id, 'n3', ssh({ host: 'nat', user: 'root' }), never)
     expect(fixture.opened.at(-1)?.secrets.hops).toEqual(['own secret'])
   })
-  it('reuses the manager’s password only for the manager as a jump host', async () => {
+  it('reuses the manager’s password only to log in to the manager as a jump host', async () => {
     const jump = [{ host: '10.0.0.11', port: 22, user: 'ops', auth: { kind: 'password' as const } }]
     fixture.machines.set('ops@inner through ops@10.0.0.11', { nodeId: 'n3' })
     await fixture.links.set(id, 'n3', ssh({ host: 'inner', user: 'ops', jump }), never)
     expect(fixture.opened.at(-1)?.secrets.hops).toEqual([null, 'secret'])
   })
-  it('for a login is tried directly, then through the current manager', async () => {
+  it('with custom SSH credentials is tried directly, then through the current manager', async () => {
     const login = {
       host: '10.0.0.13',
       port: 22,
@@ -80,7 +80,7 @@ describe('a custom route', () => {
     expect(fixture.store.secrets.get(`node:${id}:n3`)).toBeNull()
     expect((await fixture.testNode('n3')).address).toBe('ops@10.0.0.13')
   })
-  it('from setup is available before the first snapshot', async () => {
+  it('saved during server setup is available before the cluster state has loaded', async () => {
     fixture.snapshot = null
     const node = { nodeId: 'n2', hostname: 'node2', address: '10.0.0.12', manager: true }
     await fixture.links.remember(id, node, { endpoint: customEndpoint, secrets: { hops: ['from set-up'] } })

@@ -1,4 +1,5 @@
-// Stores custom routes to nodes. The endpoint goes in the node's row and its secrets go in the secret store.
+// Stores custom connection settings for nodes. The endpoint is saved in the node_links table, and its
+// passwords and passphrases are saved in the secret store.
 import { SUDO_HOP, type Endpoint } from '../../../shared/model/connection.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { hopsOf, canReuseSecret, findStaleSecretHops } from '../store/endpointSecrets.ts'
@@ -28,7 +29,7 @@ export class CustomRoutes {
       : { endpoint: own, secrets: this.#secrets.forEndpoint(this.#owner(nodeId), own) }
   }
 
-  /** @param endpoint without secrets */
+  /** `endpoint` is stored unencrypted, so it must not contain secrets. */
   async save(row: LinkRow, { endpoint, secrets }: EndpointWithSecrets): Promise<void> {
     const owner = this.#owner(row.nodeId)
     this.#known.put({ ...row, own: endpoint, way: 'own', seenAt: new Date().toISOString() })
@@ -50,7 +51,7 @@ export class CustomRoutes {
   }
 }
 
-/** Fills in omitted secrets from a saved route that uses the same SSH account. */
+/** Fills in each omitted secret with the saved secret for the same SSH account, if there is one. */
 export function fillMissingSecrets(
   endpoint: Endpoint,
   given: EndpointSecrets,

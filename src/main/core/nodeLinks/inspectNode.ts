@@ -25,9 +25,10 @@ const infoRecord = z.object({
 
 /**
  * Checks the node's identity, latency and root access.
- * @param verified true if this route has reached the node before. If so, a stopped or locked engine is tolerated.
+ * @param verified true if the same connection method has reached this node before. In that case, the host is
+ * accepted even if Docker is stopped or locked and cannot report the node ID.
  * @param onStep reports progress text
- * @throws AppError `nodeLink.otherMachine`, or any error from the host
+ * @throws AppError `nodeLink.otherMachine` if the host is a different node. Connection errors are passed on.
  */
 export async function inspectNode(
   host: Host,
@@ -61,7 +62,7 @@ export async function inspectNode(
 
 /**
  * Returns the host's engine after verifying its node ID.
- * @throws AppError `nodeLink.otherMachine`, or any error from the host
+ * @throws AppError `nodeLink.otherMachine` if the host is a different node. Connection errors are passed on.
  */
 export async function confirmNode(
   host: Host,

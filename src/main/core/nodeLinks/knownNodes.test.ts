@@ -17,7 +17,7 @@ beforeEach(async () => {
 afterEach(() => fixture.close())
 
 describe('known nodes', () => {
-  it('are kept without a leader and across restarts', async () => {
+  it('are kept while the swarm has no leader, and across restarts', async () => {
     await fixture.links.test(id, undefined, never)
     fixture.snapshot = null
     await fixture.restart()

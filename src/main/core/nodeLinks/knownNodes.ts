@@ -1,4 +1,4 @@
-// Persists a cluster's last known nodes and their routes, and keeps them in sync with the live cluster state.
+// Stores a cluster's last known nodes and how each was reached. The list follows the live cluster state.
 import { byName } from '../../../shared/text/naturalSort.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -29,7 +29,7 @@ export class KnownNodes {
     return this.#rows.get(nodeId) ?? null
   }
 
-  /** @param node a node ID or a unique hostname. Errors: `engine.notFound`. */
+  /** Finds a node by ID or hostname. Throws `engine.notFound` unless exactly one node matches. */
   get(node: string): LinkRow {
     const row = this.#rows.get(node)
     if (row) return row

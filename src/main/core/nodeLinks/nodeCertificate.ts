@@ -5,14 +5,15 @@ import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import type { Shell } from '../hosts/host.ts'
 
 export interface CertificateDates {
-  /** ISO times. */
+  /** The start and end of the validity period, as ISO 8601 timestamps. */
   readonly from: string
   readonly until: string
 }
 
 /**
  * Reads swarm/certificates/swarm-node.crt in Docker's data directory, which requires root.
- * @throws AppError `host.rootNeeded`; `engine.notFound` if the file is missing; `engine.failed` if it is invalid
+ * Throws `host.rootNeeded` without root access, `engine.notFound` if the file is missing, and `engine.failed`
+ * if the file is not a valid certificate.
  */
 export async function readNodeCertificate(
   shell: Shell,

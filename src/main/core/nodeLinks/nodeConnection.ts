@@ -1,4 +1,5 @@
-// The connection to a single node. It uses the first working route and reconnects when that route fails.
+// The connection to a single node. It tries the available routes, such as direct SSH or SSH through a manager,
+// and uses the first that works. If that route fails later, it tries them again.
 import { randomUUID } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
 import type { NodeLinkState } from '../../../shared/model/nodeLink.ts'
@@ -13,7 +14,7 @@ import type { RouteCandidate } from './routeCandidates.ts'
 export interface NodeConnectionDeps {
   candidates(): Promise<readonly RouteCandidate[]>
   open(candidate: RouteCandidate): Host
-  /** Closes a host that is no longer needed, unless it is shared. */
+  /** Closes a host that is no longer needed, unless the cluster connection uses the same host. */
   release(candidate: RouteCandidate, host: Host): Promise<void>
   /** Like `release`, but waits for active work to finish. */
   drain(candidate: RouteCandidate, host: Host): Promise<void>
@@ -22,7 +23,7 @@ export interface NodeConnectionDeps {
   onChange(): void
 }
 
-/** A node's identity is not verified again within this time. */
+/** After checking that a host has the expected node ID, skip that check for this long. */
 const IDENTITY_CACHE_MS = 5_000
 
 export class NodeConnection {
@@ -52,19 +53,19 @@ export class NodeConnection {
     return this.#state
   }
 
-  /** The route of the open connection. */
+  /** How the node is currently connected, or null if there is no open connection. */
   get candidate(): RouteCandidate | null {
     return this.#connection.current?.candidate ?? null
   }
 
-  /** @throws AppError if no route works */
+  /** Returns the node's host, and connects if necessary. Throws if every connection method fails. */
   async host(signal: AbortSignal): Promise<Host> {
     const { current } = this.#connection
     if (current && (await this.#isStillValid(current, signal))) return current.host
     return (await this.#connection.get(signal)).host
   }
 
-  /** Returns the prompt handler while a user is waiting for this node, and null otherwise. */
+  /** Returns the handler for login prompts during `runInteractive`. At other times, returns null. */
   readonly getPrompter = (): PromptUser | null =>
     this.#interactiveOperations > 0 ? (question) => this.#ask(question) : null
 
@@ -88,7 +89,10 @@ export class NodeConnection {
     if (this.#question?.askId === askId) this.#question.answer(answers)
   }
 
-  /** Retests the node, starting with the open connection. Throws only if the signal aborts. */
+  /**
+   * Tests the open connection, or opens a new one if that fails. Failures are recorded in `state`, so this
+   * throws only if the signal aborts.
+   */
   async test(signal: AbortSignal): Promise<void> {
     const { current } = this.#connection
     try {
@@ -111,7 +115,9 @@ export class NodeConnection {
 
   /** Closes all connections and resets the state to `untested`. */
   async drop(): Promise<void> {
-    const before = this.#connection.close(new AppError('cancelled', 'The route to this node changed.'))
+    const before = this.#connection.close(
+      new AppError('cancelled', 'The connection settings for this node changed.'),
+    )
     this.#setState({ state: 'untested' })
     const all = before ? [before, ...this.#draining] : [...this.#draining]
     await Promise.all(all.map(({ candidate, host }) => this.#deps.release(candidate, host)))

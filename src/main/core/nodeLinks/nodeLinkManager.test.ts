@@ -55,7 +55,7 @@ describe('a host', () => {
   it('is shared with the cluster connection for the connected node', async () => {
     expect(await fixture.links.host(id, 'n1', never)).toBe(await fixture.links.connectedHost(id, never))
   })
-  it('provides a shell while Docker is down if the route has worked before', async () => {
+  it('provides a shell while Docker is down if the node has been reached before', async () => {
     await fixture.links.host(id, 'n2', never)
     fixture.machines.set('ops@10.0.0.12', new AppError('docker.notRunning', 'The engine is not running.'))
     await fixture.restart()
@@ -66,7 +66,7 @@ describe('a host', () => {
       error: { code: 'docker.notRunning' },
     })
   })
-  it('is unavailable while Docker is down if the route has never worked', async () => {
+  it('is unavailable while Docker is down if the node has never been reached', async () => {
     fixture.machines.set('ops@10.0.0.12', new AppError('docker.notRunning', 'The engine is not running.'))
     await expect(fixture.links.host(id, 'n2', never)).rejects.toMatchObject({ code: 'docker.notRunning' })
   })

@@ -58,27 +58,27 @@ export class AllNodeLinks implements NodeLinks {
   }
 
   /**
-   * Returns the first fallback manager that responds. Returns null if no fallback manager is known, and throws
-   * `NoFallbackManagerError` if none responds. Rejected credentials are not retried.
+   * Connects to the other known managers for a failover, and returns the first that responds. Returns null if
+   * there are no other managers, and throws `NoFallbackManagerError` if none responds.
+   * Rejected credentials are not retried.
    */
   async otherManager(connectionId: string, signal: AbortSignal): Promise<FallbackManager | null> {
     return this.#getLinks(connectionId).otherManager(signal)
   }
 
-  /** Tests the routes to managers that have never been reached, so that they are ready for failover. */
+  /** Connects to each manager that has never been reached, so that a failover knows how to reach it. */
   verifyManagerRoutes(connectionId: string): void {
     this.#runInBackground(this.#getLinks(connectionId).verifyManagerRoutes())
   }
 
-  /** Returns true if the swarm could keep its quorum without the manager at the connection's saved address. */
+  /**
+   * Whether the swarm has enough managers to keep its quorum if the manager in the connection settings fails.
+   */
   couldLead(connectionId: string): boolean {
     return this.#getLinks(connectionId).otherManagers().length >= 2
   }
 
-  /**
-   * Returns the hostname of the manager at the connection's saved address. Returns null if that manager is
-   * unknown.
-   */
+  /** Returns the hostname of the manager that the connection settings point to, or null if it is unknown. */
   savedName(connectionId: string): string | null {
     return this.#getLinks(connectionId).savedName()
   }
@@ -108,8 +108,8 @@ export class AllNodeLinks implements NodeLinks {
   }
 
   /**
-   * Connects to all ready nodes with the cluster connection's credentials and known host keys. Never prompts the
-   * user or retries rejected credentials. The result appears in each node connection's state.
+   * Connects to all ready nodes with the cluster connection's credentials and known host keys. Never prompts
+   * the user or retries rejected credentials. The result appears in each node connection's state.
    */
   connectAll(connectionId: string): void {
     this.#runInBackground(this.#getLinks(connectionId).connectAll())
@@ -166,7 +166,7 @@ export class AllNodeLinks implements NodeLinks {
     this.#byConnection.clear()
   }
 
-  /** Errors: `connection.notFound`. */
+  /** Throws `connection.notFound` if the cluster connection does not exist. */
   #getLinks(connectionId: string): ClusterNodeLinks {
     this.#clusters.route(connectionId)
     const known = this.#byConnection.get(connectionId)

@@ -1,4 +1,4 @@
-// Persists node connections in the node_links table. Secrets are stored separately, under `owners.node`.
+// Stores node connections in the node_links table. Their secrets are in the secret store (see `owners.node`).
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import { endpoint, type Endpoint } from '../../../shared/model/connection.ts'
@@ -7,7 +7,7 @@ import { withStoreErrors } from '../store/database.ts'
 import type { KnownNode } from './nodeLinks.ts'
 
 export interface LinkRow extends KnownNode {
-  /** The last route that worked. */
+  /** The connection method that last reached this node, or null if none has. */
   readonly way: NodeRoute | null
   /** The custom endpoint for this node, without secrets. */
   readonly own: Endpoint | null
@@ -22,7 +22,10 @@ export interface NodeLinkTable {
   readonly nameOf: (nodeId: string) => string | null
   put(connectionId: string, rows: readonly LinkRow[]): void
   remove(connectionId: string, nodeIds: readonly string[]): void
-  /** Clears the remembered routes, except custom ones. Call it after the connection's endpoint changes. */
+  /**
+   * Forgets which connection method reached each node, but keeps custom endpoints. Call this after the
+   * cluster's endpoint changes.
+   */
   clearRoutes(connectionId: string): void
 }
 

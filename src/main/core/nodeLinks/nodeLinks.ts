@@ -1,4 +1,5 @@
-// Discovers, tests and stores connections to individual nodes. All node-local operations use them.
+// Discovers, tests and stores connections to individual nodes, for operations that a manager cannot perform.
+// A route is one method of connecting to a node, such as direct SSH or SSH through a manager.
 import type { Endpoint, LinkState, SshHop, UnusableManager } from '../../../shared/model/connection.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { NodeLink } from '../../../shared/model/nodeLink.ts'
@@ -23,7 +24,7 @@ export interface KnownNode {
   readonly connected?: true
 }
 
-/** A fallback manager and a route to it that has just worked. */
+/** A manager to use while the configured manager is unavailable, with the endpoint that just reached it. */
 export interface FallbackManager {
   readonly nodeId: string
   readonly name: string
@@ -31,7 +32,7 @@ export interface FallbackManager {
   readonly secrets: EndpointSecrets
 }
 
-/** Lists the reason why each fallback manager is unusable. */
+/** Thrown if a failover finds no usable manager. `others` holds the error for each manager that was tried. */
 export class NoFallbackManagerError extends Error {
   readonly others: readonly UnusableManager[]
 
@@ -43,11 +44,12 @@ export class NoFallbackManagerError extends Error {
 
 export interface NodeLinks {
   /**
-   * Returns a node's host. Tries the last working route first, and then the other routes. The host is shared,
-   * so the caller must not close it.
-   * The node ID is verified with GET /info (Swarm.NodeID). If Docker is not responding, a route that has
+   * Returns a node's host. Tries the connection method that worked last time, and then the other methods. The
+   * host is shared, so the caller must not close it.
+   * The node ID is verified with GET /info (Swarm.NodeID). If Docker is not responding, a method that has
    * worked before is accepted without verification. Only `shell` is available in that case.
-   * Errors: `nodeLink.none`, `nodeLink.otherMachine`, `ssh.*`, `docker.*`, `engine.notFound` for an unknown node.
+   * Throws `engine.notFound` if the node is unknown, `nodeLink.none` if no connection method is available, and
+   * `nodeLink.otherMachine` if a different server responds. SSH and Docker errors are passed on.
    */
   host(connectionId: string, nodeId: string, signal: AbortSignal): Promise<Host>
   /**
@@ -56,7 +58,7 @@ export interface NodeLinks {
    * manually.
    */
   hostUnlessRefused(connectionId: string, nodeId: string, signal: AbortSignal): Promise<Host>
-  /** Returns the host of the cluster connection, whether or not it is in a swarm. */
+  /** Returns the host that the cluster connection uses, even if that host is not part of a swarm. */
   connectedHost(connectionId: string, signal: AbortSignal): Promise<Host>
   /**
    * Yields the list of node connections immediately and after each change, until `signal` aborts. It does not
@@ -64,7 +66,8 @@ export interface NodeLinks {
    */
   watch(connectionId: string, signal: AbortSignal): AsyncIterable<NodeLink[]>
   /**
-   * Tests the routes to one node, or to all nodes concurrently. Failures are returned, not thrown.
+   * Tests the connection to one node, or to all nodes if `nodeId` is undefined. Failures are returned, not
+   * thrown.
    * @param canPrompt whether the user is available to answer login prompts
    */
   test(
@@ -73,14 +76,14 @@ export interface NodeLinks {
     signal: AbortSignal,
     canPrompt?: boolean,
   ): Promise<NodeLink[]>
-  /** Answers the prompt of a node in the `asking` state; null cancels it. */
+  /** Responds to a node's pending SSH login prompt. Pass null as `answers` to cancel the login. */
   answer(connectionId: string, nodeId: string, askId: string, answers: readonly string[] | null): void
   /** Saves a custom endpoint and its secrets, after verifying that the endpoint reaches the right node. */
   set(connectionId: string, nodeId: string, endpoint: Endpoint, signal: AbortSignal): Promise<NodeLink>
-  /** Like `set`, but takes an SSH host and account. Tries a direct route, then one through the current manager. */
+  /** Like `set`, but takes an SSH host and account. Tries direct SSH first, then SSH through the manager. */
   setLogin(connectionId: string, nodeId: string, login: SshHop, signal: AbortSignal): Promise<NodeLink>
   clear(connectionId: string, nodeId: string): Promise<NodeLink>
-  /** Saves the endpoint used during setup, so that a new cluster's node connections work immediately. */
+  /** Saves the endpoint that was used to set up a server, so that the new node can be reached immediately. */
   remember(
     connectionId: string,
     node: KnownNode,

@@ -1,4 +1,5 @@
-// Derives the routes to a cluster's nodes from its current connection and describes them for the UI.
+// Works out the possible ways to connect to each node (its routes) from the cluster's connection settings,
+// and describes them for the UI.
 import { AppError } from '../../../shared/errors.ts'
 import type { Endpoint, SshHop } from '../../../shared/model/connection.ts'
 import type { NodeLink } from '../../../shared/model/nodeLink.ts'
@@ -19,7 +20,7 @@ import {
   getRoutesForLogin,
 } from './routeCandidates.ts'
 
-/** The current route of a cluster connection. `parked` means that the user disconnected it. */
+/** How the cluster is currently connected. `parked` is true if the user has disconnected from the cluster. */
 export interface CurrentRoute {
   readonly endpoint: Endpoint
   readonly secrets: EndpointSecrets
@@ -32,7 +33,9 @@ export interface CurrentRoute {
 
 export interface NodeRoutesDeps {
   readonly transportDeps: TransportDeps
-  /** Returns the cluster connection's current route. Errors: `connection.notFound`. */
+  /**
+   * Returns the cluster's current endpoint and secrets. Throws `connection.notFound` if it has been removed.
+   */
   route(): CurrentRoute
   /** Returns the ID of the node at the cluster connection's endpoint, if known. */
   readonly connected: () => string | null
@@ -55,14 +58,14 @@ export class NodeRoutes {
     return before !== null && before !== this.#lastKey
   }
 
-  /** @throws AppError `nodeLink.none` if no route can be derived */
+  /** Returns the connection methods to try for a node, in order. Throws `nodeLink.none` if there are none. */
   async getCandidates(row: LinkRow): Promise<readonly RouteCandidate[]> {
     const routes = this.#deriveRoutes(row, await this.#connection())
     if (routes.length === 0) throw createNoRouteError(row, this.#deps.route().endpoint)
     return routes
   }
 
-  /** Returns the routes to a node that has custom SSH credentials. */
+  /** Returns the SSH routes to try for a node, using the given credentials instead of the cluster's. */
   async withLogin(login: SshHop, secret: string | null): Promise<readonly RouteCandidate[]> {
     return getRoutesForLogin(login, secret, {
       ...(await this.#connection()),
@@ -70,7 +73,7 @@ export class NodeRoutes {
     })
   }
 
-  /** @param nodeOf returns the node's live connection, if any */
+  /** @param getNodeConnection returns the connection object for a node, if one has been created */
   async describe(
     rows: readonly LinkRow[],
     nodeOf: (nodeId: string) => NodeConnection | undefined,
@@ -125,7 +128,9 @@ function createNoRouteError({ hostname }: LinkRow, { kind }: Endpoint): AppError
   return new AppError('nodeLink.none', `The swarm does not report a usable address for ${name}.`)
 }
 
-/** Resolves a cluster connection against ~/.ssh/config. Routes to the other nodes are derived from the result. */
+/**
+ * Reads the cluster connection's jump hosts and key files from ~/.ssh/config, to reuse them for other nodes.
+ */
 async function resolveConnectionRoute(
   endpoint: Endpoint,
   secrets: EndpointSecrets,

@@ -1,4 +1,4 @@
-// Tries the routes to a node in order until one works.
+// Connects to a node by trying each route, such as direct SSH or SSH through a manager, until one works.
 import { AppError, type ErrorCode } from '../../../shared/errors.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import type { Host } from '../hosts/host.ts'
@@ -22,7 +22,7 @@ const noResponseCodes: readonly ErrorCode[] = [
   'docker.unreachable',
 ]
 const noResponseFailures: ReadonlySet<ErrorCode> = new Set(noResponseCodes)
-/** Errors that mean this route did not reach the node, although another route may. */
+/** After these errors, the node may still be reachable through different hosts or ports. */
 const routeFailures: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   ...noResponseCodes,
   'ssh.hostKeyChanged',
@@ -38,19 +38,19 @@ const loginFailures: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'ssh.secretNeeded',
 ])
 
-/** If a route takes longer than this, the next one is tried in parallel. */
+/** If a connection attempt takes longer than this, the next attempt starts in parallel. */
 const NEXT_ROUTE_DELAY_MS = 2500
 
 export interface ReachNodeDeps {
   readonly open: (candidate: RouteCandidate) => Host
-  /** Closes the host of a candidate that was not chosen. */
+  /** Closes the host of an attempt that failed or was slower than another attempt. */
   readonly release: (candidate: RouteCandidate, host: Host) => Promise<void>
-  /** Whether a candidate has reached the node before. */
+  /** Whether this connection method has reached the node before. */
   readonly isVerified: (candidate: RouteCandidate) => boolean
   readonly onStep: (step: string) => void
   /**
-   * Returns true once an authentication prompt has been shown. From then on, no other routes are tried in
-   * parallel.
+   * Returns true once the user has been shown a login prompt. No more parallel attempts start after that,
+   * because each could show another prompt.
    */
   readonly hasPrompted: () => boolean
 }
@@ -62,7 +62,8 @@ interface Failure {
 
 /**
  * Returns the first route that works. If a route is slow, the next routes are tried in parallel.
- * @throws AppError the most informative failure (`details.tried` lists all of them), or the signal's reason
+ * @throws AppError the most informative error if all routes fail. Its `details.tried` lists every failure. If
+ * `signal` aborts, the abort reason is thrown.
  */
 export async function reachNode(
   nodeId: string,
@@ -128,7 +129,10 @@ export async function reachNode(
   throw summarizeFailures(failures)
 }
 
-/** Prefers an error from a host that responded, then a specific network error, then the last error. */
+/**
+ * Picks the error to show. An error from a host that responded is the most useful, followed by a specific
+ * network error. Otherwise, the last error is used.
+ */
 function summarizeFailures(failures: readonly Failure[]): AppError {
   const mostInformative =
     failures.findLast(({ error }) => !noResponseFailures.has(error.code)) ??
@@ -137,7 +141,7 @@ function summarizeFailures(failures: readonly Failure[]): AppError {
   if (!mostInformative)
     return new AppError(
       'nodeLink.none',
-      'Swarmdeck could not determine a route to this node from the cluster connection.',
+      'Swarmdeck could not determine how to reach this node from the cluster’s connection settings.',
     )
   const tried = failures.map(({ candidate, error }) => ({
     way: candidate.way,

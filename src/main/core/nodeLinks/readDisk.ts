@@ -1,4 +1,5 @@
-// Measures Docker's disk usage on a node. Log sizes come from the shell and everything else from the Docker API.
+// Measures Docker's disk usage on a node. Log sizes come from the shell and everything else from the Docker
+// API.
 import { z } from 'zod'
 import type { NodeDisk } from '../../../shared/model/nodeLink.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
@@ -22,7 +23,7 @@ const volumeRecord = z.object({
 })
 const cacheRecord = z.object({ Size: numberOrZero, Shared: z.boolean().nullish() })
 
-/** @throws AppError if Docker is not responding, or the signal's reason */
+/** Throws if Docker is not responding or `signal` aborts. A failure to measure the logs only adds a note. */
 export async function readDisk(host: Host, signal: AbortSignal): Promise<NodeDisk> {
   const engine = await host.engine(signal)
   const usage = await readDiskUsage(engine, ['image', 'container', 'volume', 'build-cache'], signal)

@@ -58,7 +58,7 @@ beforeEach(async () => {
 })
 afterEach(() => engine.close())
 
-describe('readMachine', () => {
+describe('readSystemDetails', () => {
   it('returns all system details', async () => {
     const machine = await readMachine(fakeHost({ engine: engine.engine, run: shellOf }), never)
     expect(machine).toMatchObject({
@@ -80,7 +80,7 @@ describe('readMachine', () => {
     const { clockOffsetMs } = await readMachine(fakeHost({ engine: engine.engine }), never)
     expect(clockOffsetMs).toBe(90_000)
   })
-  it('never reads a key', async () => {
+  it('never reads the private key', async () => {
     const host = fakeHost({ engine: engine.engine, run: shellOf })
     await readMachine(host, never)
     expect(host.ran.map(({ script }) => script).join('\n')).not.toMatch(/\.key\b/)

@@ -1,4 +1,5 @@
-// Reads a node's system details from Docker and the shell. Unavailable values are null and explained in `notes`.
+// Reads a node's system details from Docker and the shell. Unavailable values are null and explained in
+// `notes`.
 import { z } from 'zod'
 import type { AppError } from '../../../shared/errors.ts'
 import type { NodeMachine } from '../../../shared/model/nodeLink.ts'
@@ -75,7 +76,7 @@ async function readInfoAndClockOffset(
   engine: Engine,
   signal: AbortSignal,
 ): Promise<{ readonly info: Info; readonly clockOffsetMs: number | null }> {
-  await requestJson(engine, { path: '/version', about: 'version information' }, signal) // Opens the socket.
+  await requestJson(engine, { path: '/version', about: 'version information' }, signal) // Opens the socket before timing.
   const startedAt = Date.now()
   const response = await requestJson(engine, { path: '/info', about: 'system information' }, signal)
   const midpoint = (startedAt + Date.now()) / 2
@@ -133,7 +134,8 @@ ${ipvsCheckScript}`,
       ?.slice(name.length + 1) ?? null
   const number = (value: string | undefined | null): number | null =>
     value && Number.isFinite(Number(value)) ? Number(value) : null
-  // POSIX columns: Filesystem 1024-blocks Used Available Capacity Mounted-on. The first may contain spaces.
+  // `df -P` prints: Filesystem 1024-blocks Used Available Capacity Mounted-on. The file system name may contain
+  // spaces, so match the numbers instead of splitting the line.
   const [, total, free] = /\s(\d+)\s+\d+\s+(\d+)\s+\d+%\s/.exec(getField('df') ?? '') ?? []
   const now = number(getField('now'))
   return {

@@ -23,7 +23,7 @@ const node = (overrides: Partial<NodeToReach> = {}): NodeToReach => ({
 const format = (routes: ReturnType<typeof getRouteCandidates>): string[] =>
   routes.map(({ way, endpoint, secrets }) => `${way} ${hostAddress(endpoint)} [${secrets.hops.join(',')}]`)
 
-test('a node is reached with the connection’s login, then through its manager', () => {
+test('a node is tried directly with the cluster’s credentials, then through the manager', () => {
   expect(format(getRouteCandidates(node(), connectionRoute()))).toEqual([
     'direct ops@10.0.0.12 [secret]',
     'throughManager ops@10.0.0.12 through ops@10.0.0.11 [secret,secret]',
@@ -63,7 +63,7 @@ test('a custom SSH port is tried before port 22', () => {
     format(getRouteCandidates(node(), connectionRoute({ endpoint: ssh({ port: 2201 }) }))).slice(0, 2),
   ).toEqual(['direct ops@10.0.0.12:2201 [secret]', 'direct ops@10.0.0.12 [secret]'])
 })
-test('the keys of an alias are also offered to the other nodes', () => {
+test('the key files of an SSH config alias are also offered to the other nodes', () => {
   const connection = connectionRoute({
     endpoint: ssh({ host: 'lab', auth: { kind: 'auto' } }),
     keyFiles: ['/k/lab'],

@@ -1,4 +1,5 @@
-// Pure functions that list the possible routes to a node, in the order in which to try them.
+// Lists the possible routes to a node, in the order in which to try them. A route is one method of
+// connecting: a custom endpoint, the cluster connection itself, direct SSH, or SSH through a manager.
 import type { Endpoint, SshEndpoint, SshHop } from '../../../shared/model/connection.ts'
 import type { NodeRoute } from '../../../shared/model/nodeLink.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
@@ -10,17 +11,19 @@ export interface RouteCandidate {
   readonly secrets: EndpointSecrets
 }
 
-/** The route of the cluster connection, including settings from ~/.ssh/config. */
+/** The settings of the cluster connection, including those from ~/.ssh/config. */
 export interface ConnectionRoute {
   readonly endpoint: Endpoint
   readonly secrets: EndpointSecrets
-  /** Includes jump hosts that the SSH config defines for an alias. */
+  /** All jump hosts, including those that come from a `Host` entry in ~/.ssh/config. */
   readonly jumps: readonly SshHop[]
   /** Key files that the SSH config lists for this host. The other nodes may accept them too. */
   readonly keyFiles: readonly string[]
-  /** The local OS user name. If the cluster connection is local, this name is used for SSH to the other nodes. */
+  /**
+   * The local OS user name. If the cluster connection is local, this name is used for SSH to the other nodes.
+   */
   readonly user: string
-  /** During a failover, this manager replaces the saved manager as the jump host. */
+  /** Set during a failover. Connections to other nodes then use this manager as their SSH jump host. */
   readonly fallbackManager?: Omit<RouteCandidate, 'way'> | null
 }
 
@@ -28,7 +31,7 @@ export interface NodeToReach {
   /** The node's swarm address, or an empty string if unknown. */
   readonly address: string
   readonly custom: Omit<RouteCandidate, 'way'> | null
-  /** The last route that worked. */
+  /** The connection method that last reached this node, or null if none has. */
   readonly remembered: NodeRoute | null
   /** Whether the cluster connection points to this node. */
   readonly connected: boolean
@@ -36,7 +39,7 @@ export interface NodeToReach {
 
 const DEFAULT_SSH_PORT = 22
 
-/** Returns an empty list if no route can be derived. */
+/** Returns the connection methods to try for a node, in order. The list is empty if none applies. */
 export function getRouteCandidates(
   node: NodeToReach,
   connection: ConnectionRoute,
@@ -55,7 +58,7 @@ export function getRouteCandidates(
 
 function getRoutesByAddress(node: NodeToReach, connection: ConnectionRoute): readonly RouteCandidate[] {
   const { endpoint, secrets } = connection
-  // One simulated engine serves all nodes.
+  // In the demo, one simulated engine serves all nodes, so every node uses the cluster's endpoint.
   if (endpoint.kind === 'demo') return node.connected ? [] : [{ way: 'direct', endpoint, secrets }]
   if (!isUsable(node.address)) return []
   if (endpoint.kind === 'local')
@@ -81,7 +84,7 @@ export function getRoutesForLogin(
     connection.endpoint.kind === 'ssh'
       ? [withoutManager, throughManager(withoutManager, connection)]
       : [withoutManager]
-  // Omit the sudo password, which belongs to the cluster connection's user.
+  // Omit the sudo password. It belongs to the cluster connection's SSH user, not to this account.
   return routes.map(({ endpoint, secrets }) => ({ way: 'own', endpoint, secrets: { hops: secrets.hops } }))
 }
 
@@ -162,14 +165,17 @@ const isUsable = (address: string): boolean =>
   !address.startsWith('127.')
 
 /**
- * Identifies a route by its hosts and ports. If one candidate is unreachable, so are all others with this
- * key.
+ * Returns a key made of the hosts and ports on the way to a node. If one connection attempt cannot reach the
+ * node, other attempts with the same key are skipped.
  */
 export const getRouteKey = ({ endpoint }: RouteCandidate): string =>
   endpoint.kind === 'ssh'
     ? [...endpoint.jump, endpoint].map(({ host, port }) => `${host} ${port}`).join('>')
     : JSON.stringify(endpoint)
 
-/** Identifies a route's credentials. If one candidate is rejected, so are all others with this key. */
+/**
+ * Returns a key for the SSH credentials. Once they are rejected, other attempts with the same key are
+ * skipped.
+ */
 export const getLoginKey = ({ endpoint }: RouteCandidate): string =>
   endpoint.kind === 'ssh' ? `${hopName(endpoint)} ${JSON.stringify(endpoint.auth)}` : JSON.stringify(endpoint)

@@ -42,7 +42,7 @@ export const simulatedHost = (
   }
 }
 
-/** Served on every port of a simulated container. */
+/** Serves a placeholder page for every port of a simulated container. */
 const placeholderServer = createServer((_request, response) => {
   response.setHeader('Content-Type', 'text/html; charset=utf-8')
   response.end(

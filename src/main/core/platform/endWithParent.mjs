@@ -1,19 +1,19 @@
-// Ties the lifetime of a child process to its parent. This is plain JavaScript because scripts need it before TypeScript
-// can run, even on old Node versions.
+// Makes a child process exit when its parent exits. This file is plain JavaScript, because the launch scripts
+// import it on Node versions that cannot run TypeScript.
 import { spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 
-/** Set for processes that Swarmdeck starts. */
+/** Swarmdeck sets this environment variable on its child processes to enable `endWithParent` in them. */
 const MARKER_VARIABLE = 'SWARMDECK_ENDS_WITH_PARENT'
 
-/** The environment of a child that calls `endWithParent`. */
+/** Add this to a child's environment, so that the child's call to `endWithParent` takes effect. */
 export const endingWithParent = { [MARKER_VARIABLE]: '1' }
 
 let parentWatch
 
 /**
- * Sends this process SIGTERM when its parent exits, even by SIGKILL, so that it is not orphaned. Applies only if the
- * parent is npm, npx or Swarmdeck: a shell's background jobs are allowed to outlive the shell.
+ * Sends this process SIGTERM when its parent exits or is killed, so that it is not orphaned. Does nothing
+ * unless the parent is npm, npx or Swarmdeck, because a shell's background jobs may outlive the shell.
  */
 export function endWithParent() {
   if (process.env[MARKER_VARIABLE] === undefined && process.env.npm_lifecycle_event === undefined) return
@@ -33,8 +33,9 @@ export function stopWatchingParent() {
 }
 
 /**
- * Runs a program as if it replaced this process: signals are forwarded, and the program exits if this process is killed.
- * Resolves to its exit code, or rejects if it cannot be started. `onStart` receives the child process.
+ * Runs a program as if it replaced this process. Signals are forwarded to the program. If the program calls
+ * `endWithParent`, it also exits when this process is killed. `onStart` receives the child process.
+ * Resolves to the program's exit code, or rejects if the program cannot be started.
  */
 export async function runInstead(command, args, { onStart, ...options } = {}) {
   const env = { ...(options.env ?? process.env), ...endingWithParent }
@@ -56,7 +57,7 @@ export async function runInstead(command, args, { onStart, ...options } = {}) {
   }
 }
 
-/** On Linux, npm runs scripts through an intermediate shell, which outlives npm. */
+/** On Linux, npm runs scripts through `sh -c`. That shell outlives npm, so its parent must be watched too. */
 const isShell = (pid) => /^([^\0]*\/)?(ba|da)?sh\0-c\0/.test(readProc(pid, 'cmdline') ?? '')
 
 /** Returns the parent process ID, or null on systems without /proc. */

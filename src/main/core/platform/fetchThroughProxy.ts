@@ -8,13 +8,13 @@ const hasProxy = (env: Env): boolean =>
   ['http_proxy', 'https_proxy', 'HTTP_PROXY', 'HTTPS_PROXY'].some((name) => (env[name] ?? '') !== '')
 
 /**
- * Routes `fetch` through HTTP_PROXY and HTTPS_PROXY, except for localhost and NO_PROXY hosts. Docker connections and
- * requests to a deployed app stay direct.
+ * Makes `fetch` use HTTP_PROXY and HTTPS_PROXY, except for localhost and NO_PROXY hosts. Docker connections
+ * and requests to deployed apps do not use the proxy.
  * @returns instructions for the user if this Node version needs manual setup, otherwise null
  */
 export function fetchThroughProxy(env: Env): string | null {
   if (!hasProxy(env)) return null
-  // Added in Node 24.14.
+  // `http.setGlobalProxyFromEnv` was added in Node 24.14. Older versions need an environment variable.
   if (!('setGlobalProxyFromEnv' in http))
     return env['NODE_USE_ENV_PROXY'] === '1'
       ? null

@@ -20,8 +20,8 @@ export function limitHeapGrowth(): void {
 }
 
 /**
- * Passes data through and regularly triggers a minor GC to free used buffers. Otherwise, V8 runs dozens of full
- * collections per gigabyte, which use more CPU than transferring the data.
+ * Passes data through and regularly triggers a minor GC to free used buffers. Otherwise, V8 runs dozens of
+ * full collections per gigabyte, which use more CPU than transferring the data.
  */
 export async function* withPeriodicGc(data: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   let bytes = 0
@@ -48,7 +48,7 @@ function countStream(change: 1 | -1): void {
 
 function collectYoungObjects(): void {
   if (collect === undefined) {
-    // The flag adds `gc` only to contexts that are created afterward.
+    // `--expose-gc` affects only V8 contexts that are created later, so get `gc` from a new context.
     setFlagsFromString('--expose-gc')
     collect = runInNewContext('globalThis.gc')
   }

@@ -1,5 +1,5 @@
-// Since version 15, macOS blocks an app from the local network until the user allows it. A blocked connection fails
-// with EHOSTUNREACH, although ssh in Terminal works.
+// macOS 15 and later block an app from the local network until the user allows access. A blocked connection
+// fails with EHOSTUNREACH, even though ssh to the same host works in Terminal.
 import { BlockList, isIPv6 } from 'node:net'
 
 const localRanges = new BlockList()

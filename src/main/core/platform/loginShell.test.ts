@@ -13,7 +13,7 @@ describe.skipIf(process.platform === 'win32')('loginShellEnvironment', () => {
   const writeProfile = (...lines: string[]) => writeFileSync(join(home, '.bash_profile'), lines.join('\n'))
   const fallback = () => ({ PATH: `/usr/bin:/bin:/opt/homebrew/bin:/usr/local/bin:${home}/.docker/bin` })
 
-  test('imports PATH, the SSH agent and Docker variables from a noisy profile', async () => {
+  test('imports PATH, the SSH agent and Docker variables, even if the shell profile prints output', async () => {
     writeProfile(
       'echo PATH=/wrong; printf "no newline"; echo warning >&2',
       `trap 'echo "$BASH_COMMAND"' DEBUG; trap 'echo DOCKER_HOST=wrong' EXIT`,

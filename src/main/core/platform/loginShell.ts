@@ -1,4 +1,5 @@
-// On macOS, an app started from the Dock or Finder gets a minimal PATH and none of the variables from the user's shell profile.
+// On macOS, an app started from the Dock or Finder gets a minimal PATH and none of the variables from the
+// user's shell profile. This module starts a login shell to read those variables.
 import { randomUUID } from 'node:crypto'
 import { posix } from 'node:path'
 import { startProcess, stopProcessTree, type ProcessOptions } from './processes.ts'
@@ -39,9 +40,10 @@ function readShellVariables(options: LoginShellOptions): Promise<Record<string, 
     const shell = options.env['SHELL'] || '/bin/zsh'
     const id = randomUUID()
     const marker = `<${id}>`
-    // Works in any shell. awk builds the marker at run time, so the marker never appears in an echoed command.
+    // Print the environment with awk, which works the same in every shell. A marker separates the variables
+    // from other output. awk assembles the marker, so a shell that echoes this command does not print it.
     const program = `BEGIN { m = "<" "${id}" ">"; for (name in ENVIRON) printf "%s%s=%s", m, name, ENVIRON[name]; print m m }`
-    // .zshrc is read only by an interactive shell. csh and tcsh reject -l together with other flags.
+    // Pass -i because only an interactive zsh reads .zshrc. csh and tcsh reject -l together with other flags.
     const flags = shell.endsWith('csh') ? ['-i', '-c'] : ['-i', '-l', '-c']
     const child = startProcess([shell, ...flags, `/usr/bin/awk '${program}'`], options)
     let output = ''

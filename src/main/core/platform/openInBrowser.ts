@@ -32,10 +32,10 @@ interface LocalSystem {
 }
 
 /**
- * Returns an ssh command that forwards the port of `address` to a remote user's computer. Returns null if
- * the user is local.
- * The user counts as remote in an SSH session. `sudo` and `tmux` hide SSH sessions, so the user also counts
- * as remote if there is no display.
+ * Returns the `ssh -L` command that a remote user runs on their own computer to reach `address`. Returns null
+ * if the user is local.
+ * The user counts as remote if SSH_CONNECTION is set or if there is no display. The display is checked
+ * because `sudo` and `tmux` can hide SSH_CONNECTION.
  */
 export function forwardCommand(address: URL, { user, platform, env, name }: LocalSystem): string | null {
   const [, , server = name, sshPort = '22'] = (env.SSH_CONNECTION ?? '').split(' ')

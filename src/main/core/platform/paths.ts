@@ -1,18 +1,18 @@
-// Operations on local paths that need `node:path`. Helpers that the renderer also needs are in `shared/localPath.ts`.
+// Local path helpers that need `node:path`. Helpers that the renderer also uses are in `shared/localPath.ts`.
 import { homedir } from 'node:os'
 import { posix, win32 } from 'node:path'
 import { cleanTypedPath, toPosixPath } from '../../../shared/text/localPath.ts'
 
 const pathModule = (platform: NodeJS.Platform) => (platform === 'win32' ? win32 : posix)
 
-/** Interprets a path that a user typed or pasted: removes surrounding quotes, and expands `~` to the home folder. */
+/** Cleans up a path that the user entered: removes surrounding quotes and expands `~` to the home folder. */
 export function expandPath(text: string, homeDir = homedir(), platform = process.platform): string {
   const path = cleanTypedPath(text)
   if (path === '~') return homeDir
   return /^~[/\\]/.test(path) ? pathModule(platform).join(homeDir, path.slice(2)) : path
 }
 
-/** The relative path with forward slashes, as archives, Git and Compose files need it. */
+/** Returns the relative path with forward slashes, which archives, Git and Compose files require. */
 export const relativePosixPath = (from: string, to: string, platform = process.platform): string =>
   toPosixPath(pathModule(platform).relative(from, to), platform)
 

@@ -56,7 +56,7 @@ describe('paths', () => {
   })
 })
 
-test('file modes are kept on Linux, and become executable on Windows', () => {
+test('file modes are kept on Linux, and files are marked executable on Windows', () => {
   const modes = [0o100666, 0o40666, 0o100444]
   expect(modes.map((mode) => archiveMode(mode, 'linux'))).toEqual([0o666, 0o666, 0o444])
   expect(modes.map((mode) => archiveMode(mode, 'win32'))).toEqual([0o755, 0o755, 0o555])

@@ -13,8 +13,8 @@ export interface PrivateFileSpec {
 
 /**
  * Reads the file at `path`. A missing file is created with mode 600.
- * If no `path` is given, reads the systemd credential instead. Returns null if that credential does not
- * exist.
+ * If `path` is null, reads the file that systemd provides through `LoadCredential` instead. Returns null if
+ * systemd provides no such file.
  * Error messages are meant to be shown to the user.
  */
 export function readPrivateFile(
@@ -24,7 +24,8 @@ export function readPrivateFile(
 ): { readonly path: string; readonly text: string; readonly isNew: boolean } | null {
   const credentials = env['CREDENTIALS_DIRECTORY']
   if (path === null) {
-    // Skip the permission check: systemd protects the folder with ACLs, which would be mistaken for group access.
+    // Skip the permission check. systemd grants access with ACLs, which look like group access in the file
+    // mode.
     const credentialPath = credentials === undefined ? null : join(credentials, credential)
     const text = credentialPath === null ? null : readIfExists(credentialPath)
     return credentialPath === null || text === null

@@ -56,8 +56,9 @@ export interface SpawnPlan {
 }
 
 /**
- * On Windows, Node does not find batch files such as `docker-credential-gcloud.cmd`. It also prefers a program in the
- * working directory, which may be a cloned repository. Programs are therefore looked up here.
+ * Returns the file and arguments to pass to `spawn`. On Windows, this function searches PATH itself, for two
+ * reasons. Node does not find batch files such as `docker-credential-gcloud.cmd`. Node also prefers a program
+ * in the working directory, which may be an untrusted repository.
  */
 export function planSpawn(command: Command, options: ProcessOptions, exists = isFile): SpawnPlan {
   if ('shell' in command) {
@@ -67,7 +68,8 @@ export function planSpawn(command: Command, options: ProcessOptions, exists = is
   }
   const [program, ...args] = command
   if (!isWindows(options)) return { file: program, args }
-  // A missing program gets an absolute path too, so that starting it fails with the usual ENOENT.
+  // If the program is not in PATH, use a path in System32. `spawn` then fails with the usual ENOENT instead of
+  // searching the working directory.
   const file = win32.isAbsolute(program)
     ? program
     : (findProgram(program, options, exists) ?? systemProgram(`${program}.exe`, options))
@@ -87,12 +89,13 @@ export function startProcess(command: Command, options: ProcessOptions): ChildPr
   const child = spawn(file, args, {
     cwd: options.cwd,
     env: { ...options.env },
-    // Create a process group, except on Windows, where `detached` would open a console window.
+    // `detached` creates a process group that `stopProcessTree` can signal. On Windows, it would open a
+    // console.
     detached: !isWindows(options),
     windowsHide: true,
     windowsVerbatimArguments,
   })
-  // A program may exit without reading all of its input.
+  // Ignore write errors, because a program may exit without reading all of its input.
   child.stdin.on('error', () => {})
   return child
 }
@@ -132,9 +135,9 @@ export interface RunOptions extends ProcessOptions {
 export interface ProcessResult {
   /** Null if a signal stopped the process. */
   readonly code: number | null
-  /** If too long, only the beginning is kept. */
+  /** Output beyond `MAX_STDOUT_CHARS` is dropped. */
   readonly stdout: string
-  /** If too long, only the end is kept. */
+  /** Only the last `MAX_STDERR_CHARS` characters are kept. */
   readonly stderr: string
   /** Whether the timeout or the abort signal stopped the process. */
   readonly stopped: boolean
@@ -165,7 +168,7 @@ export function runProcess(command: Command, options: RunOptions): Promise<Proce
       if (stopped) stopProcessTree(child, options)
       forceTimer = setTimeout(() => {
         if (stopped) stopProcessTree(child, options, 'SIGKILL')
-        // A background process may still hold the pipes open.
+        // A background process may still hold the pipes open, which would prevent the 'close' event.
         child.stdout.destroy()
         child.stderr.destroy()
       }, FORCE_STOP_AFTER_MS)
@@ -185,8 +188,8 @@ export function runProcess(command: Command, options: RunOptions): Promise<Proce
 }
 
 /**
- * Prepares untrusted text for an environment variable of a shell command. cmd.exe replaces `%NAME%` before it parses
- * the line, so operators in the value would run as commands. POSIX shells do not parse the value.
+ * Makes untrusted text safe to pass to a shell command in an environment variable. cmd.exe expands `%NAME%`
+ * before it parses the line, so `&` or `|` in the value could inject commands. POSIX shells are not affected.
  */
 export const sanitizeShellVariable = (value: string, platform = process.platform): string =>
   platform === 'win32' ? value.replaceAll('"', "'").replaceAll(/[&|<>^\r\n]/g, ' ') : value

@@ -1,4 +1,4 @@
-// Adapts an open client or server WebSocket to a transport. Terminates the socket if it stops responding to pings.
+// Adapts an open WebSocket to an RPC transport. Terminates the socket if it stops responding to pings.
 import type { WebSocket } from 'ws'
 import { TransportListeners, type RpcTransport } from '../../../shared/rpc/transport.ts'
 
@@ -18,7 +18,7 @@ export function createSocketTransport(socket: WebSocket, pingIntervalMs = 30_000
     // With the default binaryType, a text message is always a single Buffer.
     if (Buffer.isBuffer(data)) listeners.emitMessage(data.toString('utf8'))
   })
-  // An oversized or broken message is reported here, and `close` follows.
+  // ws emits 'error' for an oversized or malformed message. The 'close' handler below then cleans up.
   socket.on('error', () => socket.terminate())
   socket.on('close', (_code, reason) => {
     clearInterval(ping)

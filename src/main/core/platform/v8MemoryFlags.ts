@@ -1,10 +1,10 @@
-// Reduces V8's memory use. The browser host imports this first, because loading other modules already grows the heap.
-// The desktop app imports it later, because the flags would slow down startup. The flags are set in code because
-// Electron's command-line switch for V8 flags only affects renderer processes.
+// Reduces V8's memory use. In browser mode, this module is imported first, because loading other modules
+// already grows the heap. The desktop app imports it later, because the flags would slow down startup.
+// The flags are set in code because Electron's command-line switch for them affects only renderer processes.
 import { setFlagsFromString } from 'node:v8'
 import { limitHeapGrowth } from './garbageCollector.ts'
 
-// Reading a large swarm creates many short-lived strings. A fixed-size young generation uses 25% less memory at the
-// same speed.
+// Reading a large swarm creates many short-lived strings, which make V8 grow its young generation. Keeping
+// that generation at a fixed size uses 25% less memory and is just as fast.
 setFlagsFromString('--semi-space-growth-factor=1')
 limitHeapGrowth()

@@ -37,7 +37,7 @@ type ProxyClusterState = Pick<ClusterState, 'services' | 'networks' | 'tasks' | 
 
 /**
  * Returns null if no Traefik service has a Swarm or Docker provider.
- * Errors: `engine.failed` if its configuration file cannot be read.
+ * Throws `engine.failed` if Traefik's configuration file cannot be read.
  */
 export async function findProxy(
   engine: Engine,
@@ -68,8 +68,8 @@ export async function findProxy(
     return {
       ...found,
       network: found.network || (attached?.name ?? ''),
-      // Always add an HTTP route. If Traefik redirects to HTTPS, the redirect overrides this route. The redirect
-      // can therefore be turned on or off without updating any apps.
+      // If Swarmdeck manages Traefik, apps always get a plain HTTP route too. A redirect to HTTPS overrides
+      // that route, so the redirect can be turned on or off without updating any apps.
       plainEntryPoint: isManaged ? 'web' : null,
     }
   }
@@ -96,13 +96,18 @@ async function readOptions(
   return argOptions.size > 0 ? argOptions : variables
 }
 
-/** Ignores unrelated mounts such as the Docker socket and certificates. */
+/**
+ * Guesses from its paths whether a mount holds Traefik's configuration, rather than a socket or certificates.
+ */
 const mayHoldConfigFile = (mount: unknown): boolean =>
   /\btraefik\b[^"]*"|\.(?:ya?ml|toml)"/i.test(JSON.stringify(mount))
 
 const script = 'for file; do [ -f "$file" ] && echo "$file" && exec cat "$file"; done'
 
-/** Reads the file inside the container, which works for any mount type. Returns null if there is no file. */
+/**
+ * Reads Traefik's configuration file from inside the running container, so it does not matter how the file
+ * was mounted. Returns null if none of `paths` exists.
+ */
 async function readConfigFile(
   { id, name }: Service,
   paths: readonly string[],

@@ -9,7 +9,7 @@ const settings = { node: 'node1', email: 'ops@example.com', staging: true, redir
 
 const open = { domains: ['shop.example.com'], path: '', user: '', headers: {} }
 
-test('an address round-trips through its labels, which include the password hash', () => {
+test('an address can be read back from its labels, which include the password hash', () => {
   const proxy = parseProxyConfig(parseTraefikArgs(proxyArgs(settings)), proxyImage)
   const address = {
     domains: ['shop.example.com', 'www.shop.example.com'],
@@ -38,7 +38,7 @@ test('an app gets the labels that were verified against a real Traefik', () => {
   expect(routeLabels('shop', route, { ...proxy, plainEntryPoint: 'web' })).toEqual(verifiedTraefikLabels)
 })
 
-test('reads the Traefik that Swarmdeck sets up', () => {
+test('reads the configuration of a Traefik service that Swarmdeck manages', () => {
   expect(parseProxyConfig(parseTraefikArgs(proxyArgs(settings)), proxyImage)).toEqual({
     provider: 'swarm',
     network: 'traefik',

@@ -30,12 +30,12 @@ export interface Proxy {
 }
 
 /**
- * With `untaken`, Traefik retries only failed connections. With `unanswered`, it also retries interrupted
- * requests.
+ * Which requests Traefik retries. `untaken`: only requests that could not connect to a task. `unanswered`:
+ * also requests whose connection broke before the response. `none`: retries are disabled.
  */
 export type RetryMode = 'untaken' | 'unanswered' | 'none'
 
-/** Traefik 3.7.0 added retries for interrupted requests, which broke WebSockets until 3.7.8. */
+/** Traefik 3.7 can retry interrupted requests. In 3.7.0 to 3.7.7, retries break WebSockets and are disabled. */
 export function getRetryMode(image: string): RetryMode {
   const [, major = NaN, minor = NaN, patch = NaN] = (
     /traefik:v?(\d+)(?:\.(\d+))?(?:\.(\d+))?/.exec(image) ?? []
@@ -96,7 +96,7 @@ export interface Route {
 /** The key of the label that holds the container port. */
 export const portKey = (app: string): string => `traefik.http.services.${app}.loadbalancer.server.port`
 
-/** Traefik briefly keeps sending requests to a stopping task. Retries pass them to another task. */
+/** Traefik briefly keeps sending requests to a task that is stopping. A retry sends them to another task. */
 const retryLabels = (app: string, retries: RetryMode): Record<string, string> =>
   retries === 'none'
     ? {}
@@ -147,7 +147,7 @@ const MANAGED_ROUTER_KEYS = ['rule', 'entrypoints', 'middlewares', 'tls', 'tls.c
 const isManagedMiddleware = (app: string, name: string): boolean =>
   ['login', 'headers', 'retry'].some((kind) => name === `${app}-${kind}`)
 
-/** Removes the labels that `routeLabels` writes. `others` lists the middlewares that were added outside Swarmdeck. */
+/** Removes the labels that `routeLabels` writes. `others` lists the middlewares added outside Swarmdeck. */
 export function withoutRoute(
   app: string,
   labels: Readonly<Record<string, string>>,

@@ -16,7 +16,7 @@ export interface FoundAgent {
   readonly keys: readonly ParsedKey[]
 }
 
-/** `reason` is a sentence fragment for use in error messages. */
+/** `reason` explains why no SSH agent is available. It is worded to be inserted into an error message. */
 export interface NoAgent {
   readonly agent: null
   readonly reason: string
@@ -27,7 +27,7 @@ const windowsPipe = '\\\\.\\pipe\\openssh-ssh-agent'
 /**
  * Requests the agent's keys, with a 2 s timeout.
  * @param identityAgent a socket path, `DEFAULT_AGENT`, or null for no agent. `DEFAULT_AGENT` uses
- * SSH_AUTH_SOCK. On Windows, it then tries the OpenSSH pipe and Pageant.
+ * SSH_AUTH_SOCK. If that is not set on Windows, it falls back to the OpenSSH agent's pipe and then to Pageant.
  */
 export async function findAgent(
   identityAgent: string | null,
@@ -58,8 +58,8 @@ function parseListedKey(key: ListedKey): ParsedKey[] {
 }
 
 /**
- * Matches key files against the SSH agent. Returns the matching agent keys in file order, and the files that
- * have no match.
+ * Checks which key files are also loaded in the SSH agent. `held` lists those keys in the order of `files`.
+ * `others` lists the remaining files.
  */
 export async function matchAgentKeys(
   files: readonly string[],
@@ -76,8 +76,8 @@ export async function matchAgentKeys(
 }
 
 /**
- * Wraps one SSH agent key and records whether it was used for signing. A key is used for signing only after
- * the server has accepted it.
+ * Wraps one SSH agent key and records whether it was used for signing. ssh2 signs only with a key that the
+ * server has accepted, so `hasSigned` reveals whether the server accepted this key.
  */
 export class AgentKey extends ssh2.BaseAgent<ParsedKey> {
   readonly #agent: BaseAgent

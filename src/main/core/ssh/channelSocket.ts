@@ -21,8 +21,8 @@ export class CommandEnded extends Error {
 }
 
 /**
- * An ssh2 channel cannot be used directly: its destroy() waits for the peer, and it lacks methods that node:http
- * calls. `open` is called immediately, and its signal aborts if the socket is destroyed first.
+ * node:http cannot use an ssh2 channel directly: the channel lacks some socket methods, and its destroy()
+ * waits for the peer. The constructor calls `open` immediately. Destroying the socket aborts that call.
  */
 export class ChannelSocket extends Duplex {
   readonly #abortOpen = new AbortController()
@@ -103,7 +103,8 @@ export class ChannelSocket extends Duplex {
     })
     channel.on('error', (error: Error) => this.destroy(error))
     channel.on('end', () => {
-      // For a command, wait for the exit code, which arrives later.
+      // If the channel runs a command, do not end the stream yet. The 'close' handler needs the exit code
+      // first.
       if (channel.type !== 'session') this.push(null)
     })
     // Take the exit code from 'close', because 'exit' may have fired before the listeners were attached.

@@ -5,6 +5,6 @@ import { AppError } from '../../../shared/errors.ts'
 export const isPasswordExpired = (stderr: string): boolean =>
   /your password has expired|password change required/i.test(stderr)
 
-/** The code is not `ssh.authFailed`, because prompting for the password again would not help. */
+/** Not reported as `ssh.authFailed`, because that would ask the user for the same expired password again. */
 export const passwordExpiredError = (login: string): AppError =>
   new AppError('ssh.passwordExpired', `The password for ${login} has expired.`)

@@ -3,10 +3,12 @@ import type { Duplex, Readable } from 'node:stream'
 import type { Client, ClientChannel } from 'ssh2'
 import type { TerminalSize } from '../../../shared/model/terminal.ts'
 
-/** The subset of ssh2's channel API that is used. Both 'exit' and 'close' carry a command's exit code. */
+/**
+ * The part of ssh2's channel API that Swarmdeck uses. The 'exit' and 'close' events both carry the exit code.
+ */
 export interface Channel extends Duplex {
   readonly stderr: Readable
-  /** `session` for a command, which finishes with an exit code. */
+  /** The SSH channel type. It is `session` if the channel runs a command. */
   readonly type: string
   close(): void
   signal(name: string): void
@@ -69,7 +71,8 @@ export function wrapSsh2Client(client: Client): HopClient {
         }
       }
     },
-    // Ping by canceling a port forward that does not exist. Servers reject that immediately, and it needs no channel.
+    // To ping the server, ask it to cancel a port forward that does not exist. The server rejects the request
+    // immediately, and no channel has to be opened.
     ping: (onResponse) => void client.unforwardIn('127.0.0.1', 1, onResponse),
     onEnd: (listener) => void client.once('close', listener).once('end', listener),
     end: () => void client.end(),

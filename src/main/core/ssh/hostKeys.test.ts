@@ -57,7 +57,7 @@ describe('a host key', () => {
     expect(verdict(`node1 ${second.line}\nnode1 ${first.line}`, first.key)).toBe('known')
     expect(verdict(`node1 ${ecdsa.line}`, first.key)).toBe('changed')
   })
-  it('is recorded per port, but the entry for port 22 can confirm it', () => {
+  it('is saved per port, but is also trusted if it matches the entry for port 22', () => {
     expect(verdict(`[node1]:2222 ${first.line}`, first.key, 'node1', 2222)).toBe('known')
     expect(verdict(`[node1]:2222 ${first.line}`, first.key, 'node1', 22)).toBe('unknown')
     expect(verdict(`node1 ${first.line}`, first.key, 'node1', 2222)).toBe('known')
@@ -126,7 +126,7 @@ describe('a host key error', () => {
     expect(getError('', first.key.fingerprint)).toBeNull()
     expect(getError('', `${first.key.fingerprint}=`)).toBeNull()
   })
-  it('is raised if the key differs from the pin or conflicts with known_hosts', () => {
+  it('is raised if the key differs from the pinned fingerprint or conflicts with known_hosts', () => {
     expect(getError(`node1 ${first.line}`, second.key.fingerprint)?.code).toBe('ssh.hostKeyChanged')
     expect(getError(`node1 ${second.line}`, first.key.fingerprint)?.code).toBe('ssh.hostKeyChanged')
     expect(getError(`@revoked node1 ${first.line}`, first.key.fingerprint)?.code).toBe('ssh.hostKeyRevoked')
@@ -155,7 +155,7 @@ describe('trusting a key', () => {
     await trust('node1', first.line, 'app', 2222)
     expect(readFileSync(file, 'utf8').split('\n')).toHaveLength(2)
   })
-  it('scopes servers that share an address to their jump hosts and saves only the first in ~/.ssh', async () => {
+  it('saves a key per jump host if two servers share an address, and writes only the first key to ~/.ssh', async () => {
     const at = { host: '10.0.0.12', port: 22 }
     await trustHostKey({ ...at, gate: 'edge-a', key: first.line, remember: 'user' }, deps())
     await trustHostKey({ ...at, gate: 'edge-b', key: second.line, remember: 'user' }, deps())

@@ -31,7 +31,7 @@ export interface HostKeyRecord {
   verdict(key: HostKey): HostKeyVerdict
   /** Algorithms of known keys come first, so that the server presents a key that can be verified. */
   readonly algorithms: readonly ServerHostKeyAlgorithm[]
-  /** Whether another connection pins a key for this host, possibly of a different key type. */
+  /** Whether another saved connection has a fingerprint for this host. That key may be of a different type. */
   readonly isPinnedElsewhere: boolean
 }
 
@@ -60,10 +60,10 @@ export interface HostKeyTarget {
 /**
  * Reads the entries for one host from the user, system and Swarmdeck known_hosts files. Missing files count
  * as empty.
- * @param otherPins the fingerprints that other connections have pinned for this host. A match makes a key
- * trusted, and a mismatch is ignored.
- * @param files the known_hosts files configured for this host. If set, a mismatch in the default files is
- * ignored.
+ * @param otherPins the fingerprints that other saved connections trust for this host. A key that matches one
+ * is trusted. A key that matches none is not treated as changed.
+ * @param files the known_hosts files that the SSH config sets for this host. If given, the default files can
+ * still confirm a key, but a different key in them is not treated as a change.
  */
 export async function readHostKeyRecord(
   target: HostKeyTarget,
@@ -79,7 +79,7 @@ export async function readHostKeyRecord(
   return buildHostKeyRecord(entries, target, otherPins, fallbackEntries)
 }
 
-/** A match in `fallbackEntries` makes a key trusted, but a mismatch there is ignored. */
+/** @param fallbackEntries entries that can confirm a key, but never cause a key to be reported as changed */
 export function buildHostKeyRecord(
   entries: readonly KnownHost[],
   { host, port, gate = null }: HostKeyTarget,
@@ -91,7 +91,8 @@ export function buildHostKeyRecord(
   const matching = entries.filter(
     (entry) => entry.matches(name) || (routed !== null && entry.matches(routed)),
   )
-  // Like ssh, also trust a key that known_hosts lists without a port. A mismatch with such an entry is ignored.
+  // Like ssh, also trust a key that known_hosts lists for this host without a port. If such an entry has a
+  // different key, the key does not count as changed.
   const bare = port === 22 ? [] : entries.filter((entry) => entry.matches(toKnownHostsName(host, 22)))
   const types = [...matching, ...bare].filter((entry) => !entry.revoked).map((entry) => entry.keyType)
   return {
@@ -119,10 +120,11 @@ export function buildHostKeyRecord(
 }
 
 /**
- * Returns null if the server's key is trusted, and an error otherwise. A key that is not in known_hosts is
- * trusted if it matches the pinned fingerprint. The pin never overrides known_hosts. A key that differs from
- * the pin counts as changed.
- * Error details: fingerprint, key (`type base64`), keyType, host, port, gate, places.
+ * Returns null if the server's key is trusted, and an error otherwise. `target.pinned` is the fingerprint
+ * saved with the connection. A matching key is trusted, unless known_hosts revokes it or lists a different
+ * key. A key that does not match the fingerprint counts as changed.
+ * The error's details contain `fingerprint`, `key` (`type base64`), `keyType`, `host` and `port`. They may also
+ * contain `gate` (the jump host) and `places` (the conflicting known_hosts lines).
  */
 export function getHostKeyError(
   key: HostKey,
@@ -188,10 +190,11 @@ export const matchesPin = (pinned: string, key: HostKey): boolean =>
   pinned.replace(/=+$/, '') === key.fingerprint
 
 /**
- * Saves a host key in either Swarmdeck's or the user's known_hosts file. If they are missing, ~/.ssh is
- * created with mode 0700 and the file with mode 0600.
+ * Saves a host key in either Swarmdeck's or the user's known_hosts file. A missing folder is created with
+ * mode 0700, and a missing file with mode 0600.
  * @param trust.key for example `ssh-ed25519 AAAA…`
- * @throws AppError ssh.hostKeyChanged, ssh.hostKeyRevoked, store.failed; input.invalid if the key is malformed
+ * @throws AppError `input.invalid` if the key is malformed, `ssh.hostKeyChanged` or `ssh.hostKeyRevoked` if
+ * known_hosts contradicts the key, and `store.failed` if the file cannot be written
  */
 export async function trustHostKey(
   trust: HostKeyTarget & { readonly key: string; readonly remember: 'app' | 'user' },
@@ -213,8 +216,8 @@ export async function trustHostKey(
   if (error) throw error
   const name = toKnownHostsName(trust.host, trust.port)
   const gate = trust.gate ?? null
-  // Another server may already be known at this address. In that case, limit the new key to this jump host.
-  // Otherwise, each server's key would also be trusted for the other server.
+  // known_hosts may already list a different server with the same private address. In that case, save the new
+  // key only for connections through this jump host. Otherwise, each server could impersonate the other.
   const direct = gate === null ? null : await readHostKeyRecord({ host: trust.host, port: trust.port }, deps)
   const isTaken = direct?.verdict(key).kind === 'changed'
   const names = [...(isTaken ? [] : [name]), ...(gate === null ? [] : [toJumpScopedName(name, gate)])]

@@ -1,4 +1,4 @@
-// Reads the lines of a known_hosts file: plain, hashed and [host]:port names, wildcards, negation, @revoked.
+// Parses known_hosts files. Supports plain, hashed and [host]:port names, wildcards, negation and @revoked.
 import { createHmac } from 'node:crypto'
 
 /** `keyType` and `key` (base64) are copied from the line. `location` is `file:line`. */
@@ -46,20 +46,23 @@ export function toKnownHostsName(host: string, port: number): string {
 const jumpSeparator = '/behind/'
 
 /**
- * Builds a name for an address that is only meaningful behind a jump host, such as a private address. It is not
- * a valid hostname, so ssh ignores it.
+ * Builds a known_hosts name such as `10.0.0.5/behind/bastion`, which tells apart servers that have the same
+ * private address behind different jump hosts. The name is not a valid hostname, so ssh ignores it.
  * @param jumpHost the known_hosts name of the first jump host
  */
 export const toJumpScopedName = (name: string, jumpHost: string): string =>
   `${name}${jumpSeparator}${jumpHost}`
 
-/** `|1|base64 salt|base64 HMAC-SHA1(salt, name)`. */
+/** Matches a hashed hostname in the format `|1|<base64 salt>|<base64 HMAC-SHA1(salt, name)>`. */
 function hashedName(field: string): (name: string) => boolean {
   const [, , salt = '', hash = ''] = field.split('|')
   return (name) => createHmac('sha1', Buffer.from(salt, 'base64')).update(name).digest('base64') === hash
 }
 
-/** Matches comma-separated patterns. A matching negation overrides all other patterns. */
+/**
+ * Matches comma-separated patterns. If a pattern with `!` matches, the name is rejected regardless of the
+ * rest.
+ */
 function namePatterns(field: string): (name: string) => boolean {
   const patterns = field.split(',').map((pattern) => {
     const negated = pattern.startsWith('!')

@@ -15,7 +15,7 @@ const to = (host: string, more: Partial<SshEndpoint> = {}): SshEndpoint => ({
   ...more,
 })
 
-it('finds the pins of saved connections and their jump hosts for the exact host and port', () => {
+it('finds the fingerprints that saved connections and their jump hosts pin for the exact host and port', () => {
   const jump = {
     host: '10.0.0.1',
     port: 22,

@@ -1,4 +1,4 @@
-// A host key pinned by one saved connection is also trusted on every other route to that host.
+// If one saved connection pins a host's key fingerprint, all other connections to that host trust the key too.
 import type { Endpoint } from '../../../shared/model/connection.ts'
 
 /** Returns the fingerprints pinned for this host, whether it is used as a target or as a jump host. */

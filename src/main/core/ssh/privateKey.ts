@@ -8,8 +8,10 @@ import { errorMessage } from '../../../shared/util/errorMessage.ts'
 /**
  * Reads and decrypts a private key (OpenSSH, PEM or PuTTY format).
  * @param path absolute path of the file
- * @param hop reported as `details.hop` to identify the secret: 0 for the target, 1… for jump hosts
- * @throws AppError ssh.keyUnreadable, ssh.keyUnsupported, ssh.passphraseNeeded (`details.wrong` if it was incorrect)
+ * @param hop which host the key is for: 0 is the target, and jump hosts are numbered from 1. Errors report it
+ * as `details.hop`.
+ * @throws AppError `ssh.passphraseNeeded` if the passphrase is missing or incorrect (see `details.wrong`). Also
+ * throws `ssh.keyUnreadable` or `ssh.keyUnsupported`.
  */
 export async function openPrivateKey(
   path: string,
@@ -72,7 +74,8 @@ export async function readPublicKey(path: string): Promise<Buffer | null> {
 function parse(data: Buffer, passphrase: string | null): ParsedKey | Error {
   try {
     const parsed: unknown = ssh2.utils.parseKey(data, passphrase ?? undefined)
-    // Despite its type, parseKey may return an array. The OpenSSH format allows several keys but only uses one.
+    // Despite its type, parseKey may return an array, because the OpenSSH format allows several keys per file.
+    // In practice, a file has only one.
     const key: unknown = Array.isArray(parsed) ? parsed[0] : parsed
     return key instanceof Error || isParsedKey(key) ? key : new Error('the file does not contain a key')
   } catch (error) {

@@ -8,7 +8,7 @@ import { PipeChannel } from './pipeChannel.ts'
 
 export interface Proxy {
   readonly channel: PipeChannel
-  /** Returns the error if the process has just exited on its own, and null otherwise. */
+  /** Returns an error that explains why the command exited, or null if it is still running or was killed. */
   readonly failure: () => Promise<AppError | null>
 }
 
@@ -50,7 +50,7 @@ export function openProxy(
   return {
     channel: new PipeChannel({ readable: child.stdout, writable: child.stdin, ended, end }),
     failure: async () => {
-      // The output closes slightly before the process exits.
+      // stdout closes slightly before the process exits, so wait briefly for the exit code.
       if ((await Promise.race([ended, pause(500, null)])) === null) return null
       const reason = stderr.trim().split(/\r?\n/).at(-1) ?? ''
       return new AppError(
@@ -58,7 +58,8 @@ export function openProxy(
         `The ProxyCommand for ${address} in your SSH config exited${reason === '' ? '' : `: ${reason.replace(/\.$/, '')}`}.`,
         {
           hint: `Run ssh ${target.name} in a terminal to see the command’s prompts and errors.`,
-          // A nested ssh prints this when sshd drops the connection because of MaxStartups.
+          // If the ProxyCommand is itself ssh, it prints this text when sshd drops the connection because too
+          // many logins are pending (MaxStartups). `hungUp` tells the caller to retry.
           details: { hungUp: /kex_exchange_identification/.test(stderr) },
         },
       )

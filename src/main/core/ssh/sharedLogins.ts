@@ -33,7 +33,9 @@ export class SharedLogin {
   readonly #trustsKey: HostKeyCheck
   readonly #attempt: Attempt
   #settlePrompt: ((outcome: Outcome) => void) | null = null
-  /** A session that another connection opened just before this connection would have prompted the user. */
+  /**
+   * Set if another connection logged in first. Its session is then used instead of prompting the user again.
+   */
   #joinedSession: SshSession | null = null
 
   constructor(request: LoginRequest, trusts: HostKeyCheck, attempt: Attempt) {
@@ -57,8 +59,9 @@ export class SharedLogin {
   }
 
   /**
-   * Returns an existing shared session and increments its reference count. Returns null if no shared session
-   * is responding.
+   * Returns the session that another connection has opened with the same credentials, and increments its
+   * reference count. Returns null if there is none, if its host keys are not trusted, or if it is not
+   * responding.
    */
   async joinExisting(): Promise<SshSession | null> {
     const known = sharedSessions.get(this.#key)
@@ -80,7 +83,8 @@ export class SharedLogin {
     } catch (error) {
       if (this.#attempt.signal.aborted) this.#joinedSession?.release()
       else if (this.#joinedSession) return this.#joinedSession
-      // This attempt could not prompt, or the server timed out while another connection was prompting.
+      // This login failed while another connection was prompting the user, either because this login could not
+      // prompt or because the server timed out. Wait for the other connection and use its session.
       else if (this.#settlePrompt === null && pendingPrompts.has(this.#key)) {
         const answered = await this.#join(false)
         if (answered) return answered
@@ -100,8 +104,10 @@ export class SharedLogin {
   }
 
   /**
-   * @param claim if true, this connection prompts the user, unless another connection is already doing so
-   * @throws AppError cancelled, or the signal's reason
+   * Returns another connection's session, or null if there is none. Waits if that connection is still
+   * prompting the user. Throws `cancelled` if the user dismisses the prompt, or the reason if the attempt
+   * aborts.
+   * @param claim pass true if this connection is about to prompt the user. Other connections then wait for it.
    */
   async #join(claim: boolean): Promise<SshSession | null> {
     for (;;) {
@@ -149,7 +155,7 @@ export class SharedLogin {
   }
 }
 
-/** Sessions are shared only if the route, users and credentials all match. */
+/** Two connections share a session only if their hosts, jump hosts, users and credentials all match. */
 const getSessionKey = ({ way, secrets }: LoginRequest): string =>
   JSON.stringify(
     way.map(({ host, port, hop, proxyCommand }, at) => [

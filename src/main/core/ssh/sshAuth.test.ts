@@ -1,4 +1,4 @@
-// Tests which keys are offered when the agent holds many.
+// Tests which keys Swarmdeck offers to the server when the SSH agent holds many keys.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import net from 'node:net'
 import { tmpdir } from 'node:os'

@@ -1,4 +1,4 @@
-// SSH authentication for one hop: which credentials are offered in which order, and how failures are reported.
+// Authenticates with one SSH server: chooses which credentials to offer in which order, and explains failures.
 import { basename } from 'node:path'
 import type { AnyAuthMethod, AuthenticationType, ParsedKey, Prompt } from 'ssh2'
 import { AppError, assertNever } from '../../../shared/errors.ts'
@@ -21,15 +21,18 @@ export interface Login {
     accepted: readonly AuthenticationType[] | null,
     partial: boolean,
   ): AnyAuthMethod | false | Promise<AnyAuthMethod | false>
-  /** Builds the error after all methods have failed, or after the server disconnected because of too many keys. */
+  /**
+   * Builds the error after all methods have failed, or after the server disconnected because of too many
+   * keys.
+   */
   getError(hungUp?: boolean): AppError
-  /** The number of keys offered, or 0 if the server accepted one. */
+  /** Returns the number of keys that the server rejected, or 0 if it accepted any key. */
   countRejectedKeys(): number
   /** Aborts if the user cancels or cannot be prompted. Nothing more should be sent to the server. */
   readonly canceled: AbortSignal
   /**
-   * Returns the credentials that work only with the system's ssh. They are tried before the user is prompted
-   * for a password. Returns null if there are no such credentials, or if they were already tried.
+   * Returns the credentials that ssh2 cannot use but the installed ssh command can, such as security keys. They
+   * are tried before a password prompt. Returns null if there are none, or if ssh has already been tried.
    */
   getSystemSshFallback(): Promise<SystemSshFallback | null>
 }
@@ -42,8 +45,8 @@ export interface SystemSshFallback {
   readonly settings: SshSettings
   readonly ask: PromptUser | null
   /**
-   * True if ssh may prompt the user. This is allowed only if the server requires a key first, because any
-   * prompt is then for a second factor.
+   * True if the ssh command may show login prompts. This is allowed only if the server requires a key first. In
+   * that case, any prompt asks for a second factor and not for an alternative to the key.
    */
   readonly asksNext: boolean
 }
@@ -55,7 +58,7 @@ interface SshCredential {
 }
 
 export interface LoginContext {
-  /** Selects the secret: 0 for the target, 1… for jump hosts. */
+  /** Which host this login is for: 0 is the target, and jump hosts are numbered from 1. */
   readonly index: number
   readonly secret: string | null
   readonly ask: PromptUser | null
@@ -66,8 +69,9 @@ export interface LoginContext {
 }
 
 /**
- * Collects the credentials for a hop before connecting.
- * @throws AppError ssh.agentMissing, ssh.keyUnreadable, ssh.keyUnsupported, ssh.passphraseNeeded, ssh.secretNeeded
+ * Collects the credentials for one SSH host before connecting to it.
+ * Throws `ssh.agentMissing`, `ssh.keyUnreadable`, `ssh.keyUnsupported` or `ssh.passphraseNeeded` if the agent
+ * or key is unusable. Throws `ssh.secretNeeded` if the password is missing.
  */
 export async function prepareLogin(hop: SshHop, context: LoginContext): Promise<Login> {
   const { auth, user: username } = hop
@@ -194,8 +198,8 @@ const toKeyCredential = (username: string, path: string, key: ParsedKey): SshCre
  * Offers the credentials that the server supports, in order.
  * Keyboard-interactive authentication comes next, if the user selected it or the server requires a second
  * factor. A single hidden prompt is answered with the password. Other prompts are shown to the user.
- * The `auto` method also prompts as a last resort. It asks for the password if the server accepts nothing
- * else.
+ * With `auto` authentication, the user is also prompted after all keys have failed. If the server does not
+ * send a prompt of its own, Swarmdeck asks for the password.
  */
 function createLogin(
   hop: SshHop,
@@ -273,7 +277,7 @@ function createLogin(
     return { type: 'password', username: hop.user, password: typed }
   }
 
-  // A missing passphrase takes priority, because its error makes the UI ask for the passphrase.
+  // If a key lacks its passphrase, do not prompt for a password. Failing makes the UI ask for the passphrase.
   const lastResort =
     hop.auth.kind === 'auto' && context.ask !== null && keyError?.code !== 'ssh.passphraseNeeded'
 
@@ -334,11 +338,12 @@ function createLogin(
   return {
     canceled: canceled.signal,
     next(accepted, partial) {
-      // Start with `none`: the rejection lists the supported methods and does not count as a failed attempt.
+      // Try the `none` method first. The server rejects it with a list of the supported methods, and does not
+      // count it as a failed login.
       if (accepted === null) return { type: 'none', username: hop.user }
-      // ssh2 does not report partial success for agent keys. If authentication continues after the server accepted
-      // a key, a second factor is needed. Assume that it is keyboard-interactive. If it is not, the server replies
-      // with the methods it supports.
+      // ssh2 does not report partial success for agent keys. If authentication continues after the server
+      // accepted a key, a second factor is needed. Assume that it is keyboard-interactive. If it is not, the
+      // server replies with the methods it supports.
       const isAgentStep = offered?.agentKey?.hasSigned === true
       offered = null
       needsSecondFactor ||= partial || isAgentStep

@@ -21,10 +21,12 @@ import { logInWithSystemSsh } from './systemSsh.ts'
 import { openTcp } from './tcp.ts'
 
 /**
- * Connects to each hop, verifies its host key and authenticates. If a hop already has a shared session, the
- * chain continues from there. The caller must release the returned session.
- * On failure, sessions that required a prompt stay open for a while. All other sessions are closed.
- * @throws AppError ssh.* (details.hop is 0 for the target, 1… for jump hosts), or the reason of `attempt.signal`
+ * Connects to each hop, verifies its host key and authenticates. If another connection shares its session to
+ * a hop, only the hops after it are opened. The caller must release the returned session.
+ * On failure, sessions that required a prompt stay open for a while, so that a retry does not prompt again.
+ * All other sessions are closed.
+ * @throws AppError `ssh.*` if a host fails. `details.hop` identifies that host: 0 is the target, and jump hosts
+ * are numbered from 1. If `attempt.signal` aborts, its reason is thrown.
  */
 export async function openChain(
   endpoint: SshEndpoint,
@@ -43,7 +45,7 @@ export async function openChain(
   })
   let { session, next } = await findLastSharedSession(steps)
   try {
-    // Prepare all hops first, so that local problems are reported before connecting.
+    // Load the credentials for all hops first, so that problems such as an unreadable key are reported early.
     const remaining = steps.slice(next)
     const prepared = await Promise.all(remaining.map(({ prepare }) => prepare(null)))
     for (const [at, { hop, shared, prepare }] of remaining.entries()) {
@@ -53,10 +55,10 @@ export async function openChain(
       let newSession: SshSession | null = null
       const open = async (): Promise<SshSession> =>
         (newSession = await connectHop(previous, hop, login, prepare, deps, attempt))
-      // Connections to many servers may go through this host at once.
+      // Logins to jump hosts are throttled, because connections to many servers may use one jump host at once.
       const isJumpHost = at < remaining.length - 1 || hop.proxyCommand !== null
       session = await shared.open(() => (isJumpHost ? throttleLogin(hop, open, attempt) : open()))
-      // A shared session already holds its own reference to a jump host.
+      // If another connection's session was reused, it already has a tunnel, so this jump host is not needed.
       if (session !== newSession) previous?.release()
     }
   } catch (error) {
@@ -252,7 +254,10 @@ async function logInWithFallbacks(
 const isLoginRefused = (error: unknown): boolean =>
   error instanceof AppError && (error.code === 'ssh.authFailed' || error.code === 'ssh.keyUnsupported')
 
-/** Retries with other host key types, because the pinned key may not be the one that the server presents first. */
+/**
+ * Logs in, and reconnects with another host key type if the key does not match the pinned fingerprint. A
+ * server can have several host keys, and the fingerprint may belong to any of them.
+ */
 async function withPinRetries(
   hop: HopLogin,
   signal: AbortSignal,

@@ -1,5 +1,5 @@
-// Parses SSH config files in order to list their hosts, which `ssh -G` cannot do. The parser also replaces
-// `ssh -G` if ssh is not installed.
+// Parses SSH config files to list their hosts, which `ssh -G` cannot do. If ssh is not installed, this parser
+// is also used instead of `ssh -G` to read a host's options.
 import { glob } from 'node:fs/promises'
 import { homedir, userInfo } from 'node:os'
 import { dirname, isAbsolute, join } from 'node:path'
@@ -48,8 +48,8 @@ export const configuredOptions = async (host: string, deps: SshConfigDeps): Prom
 
 /**
  * Returns the user that the SSH config sets for each host. Hosts without a user are omitted. Hosts that
- * match only `Host *` are omitted too, so that the username entered in Swarmdeck for all servers takes
- * precedence.
+ * match only `Host *` are omitted too, because that default must not override the username entered in
+ * Swarmdeck.
  */
 export async function configuredUsers(
   hosts: readonly string[],
@@ -69,7 +69,10 @@ export function getOsUsername(deps: Pick<TransportDeps, 'env'>): string {
   return named || (osAccount()?.username ?? 'root')
 }
 
-/** ssh resolves ~ from the user database, not from HOME, so the two can differ. */
+/**
+ * Whether `homeDir` is the folder that ssh uses for `~`. ssh reads it from the user database and ignores
+ * HOME.
+ */
 export const isHomeOfAccount = (homeDir: string): boolean => homeDir === accountHome()
 export const accountHome = (): string => osAccount()?.homedir ?? homedir()
 
@@ -139,7 +142,8 @@ async function readExpanded(path: string, deps: SshConfigDeps, depth: number): P
       for (const pattern of include.match(/"[^"]+"|[^\s"]+/g) ?? [])
         for (const file of await filesOf(pattern.replaceAll('"', ''), dirname(path), deps))
           lines.push(await readExpanded(file, deps, depth + 1))
-      // Lines after the Include belong to the enclosing section, not to the included file's last section.
+      // Repeat the current Host or Match line. Otherwise, the lines after the Include would become part of the
+      // included file's last section.
       lines.push(section)
     }
   }

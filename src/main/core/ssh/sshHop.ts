@@ -22,7 +22,7 @@ export interface HopLogin {
   readonly knownAs: KnownAs
   readonly user: string
   readonly pinned: string | null
-  /** Position in the endpoint: 0 is the target, 1… the jump hosts. */
+  /** Which host this login is for: 0 is the target, and jump hosts are numbered from 1. */
   readonly index: number
   readonly record: HostKeyRecord
   readonly login: Login
@@ -32,8 +32,8 @@ export interface HopLogin {
 const BANNER_TIMEOUT_MS = 6000
 
 /**
- * Thrown if the pinned key may have a different type than the key that the server presented. The caller then
- * retries with other key types.
+ * Thrown if the server's host key does not match the pinned fingerprint. The fingerprint may belong to another
+ * of the server's keys, so the caller retries with the other key types.
  */
 export class KeyTypeMismatchError extends Error {
   readonly keyType: string
@@ -48,7 +48,8 @@ export class KeyTypeMismatchError extends Error {
 /**
  * Performs the handshake and authenticates. Destroys the socket on failure.
  * @param onHostKey called with the verified host key
- * @throws AppError ssh.hostKey…, ssh.authFailed, ssh.protocol or an error from the login; KeyTypeMismatchError
+ * @throws KeyTypeMismatchError if the caller should retry with another host key type
+ * @throws AppError `ssh.hostKey*`, `ssh.authFailed` or `ssh.protocol`. Errors from `hop.login` are passed on.
  */
 export function logIn(
   hop: HopLogin,
@@ -88,7 +89,8 @@ export function logIn(
       authenticating = true
       cacheKeyObjects(client)
     })
-    // ssh2 may emit several errors for one failure, plus one per unresponsive agent. Use the first fatal one.
+    // ssh2 may emit several errors for one failure, and only the first is reported. SSH agent errors are
+    // ignored, because other credentials may still work.
     client.on('error', (error) => {
       if (error.level === 'agent') return
       fail(hostKeyError ?? toSshError(error, authenticating, hop, address, firstLine()))
@@ -116,8 +118,9 @@ export function logIn(
       client.connect({
         sock,
         username: hop.user,
-        readyTimeout: 0, // The attempt has its own timeout, which pauses during prompts.
-        // Close dead terminals after 15 minutes, similar to TCP's timeout. The Docker heartbeat detects outages sooner.
+        readyTimeout: 0, // Disabled, because the caller has a timeout that pauses during prompts.
+        // Give up on an unresponsive server only after 15 minutes, like TCP, so that terminals survive short
+        // outages. A separate heartbeat detects outages sooner for Docker requests.
         keepaliveInterval: 15_000,
         keepaliveCountMax: 60,
         strictVendor: false,
@@ -140,7 +143,7 @@ export function logIn(
         },
         authHandler: (accepted, partial, next) => {
           const offer = (method: AnyAuthMethod | false): void => {
-            // ssh2 documents `false` as "no methods left", but its types do not allow it.
+            // No methods are left. ssh2 documents `next(false)` for this, but its types do not allow that call.
             if (method === false) fail(hop.login.getError())
             else if (!settled) next(method)
           }
@@ -170,7 +173,8 @@ function captureGreeting(sock: Duplex): {
     text += chunk.toString('latin1')
     if (text.length > 200) sock.off('data', onData)
   }
-  // Wait until ssh2 adds its 'data' listener. Listening earlier would start the stream, and ssh2 would miss data.
+  // Wait until ssh2 adds its 'data' listener. Listening earlier would start the stream, and ssh2 would miss
+  // data.
   const join = (event: string): void => {
     if (event !== 'data') return
     sock.off('newListener', join)
@@ -198,8 +202,8 @@ function toSshError(
 ): AppError {
   const text = error.message
   if (error.level === 'client-authentication') return hop.login.getError()
-  // After too many rejected keys, some servers disconnect without an error message. Count the rejected keys to
-  // distinguish that from a booting server, which disconnects after it accepts a key.
+  // Some servers disconnect without a message after too many rejected keys. A booting server also disconnects
+  // during login, but after it accepts a key. The number of rejected keys tells the two cases apart.
   if (/too many authentication failures/i.test(text) || (authenticating && hop.login.countRejectedKeys() > 2))
     return hop.login.getError(true)
   if (authenticating)
