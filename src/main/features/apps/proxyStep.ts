@@ -1,4 +1,5 @@
-// Sets up Traefik as the first deploy step. Also predicts its configuration, which is needed to plan the deploy.
+// Sets up Traefik as the first step of a deploy. The deploy is planned before Traefik exists, so this module
+// also predicts Traefik's configuration.
 import type { ProxySettings } from '../../../shared/model/proxy.ts'
 import { proxyArgs, proxyImage, proxyNetwork } from '../../../shared/apps/proxyService.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'

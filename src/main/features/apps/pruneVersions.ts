@@ -17,7 +17,7 @@ export interface RetainedVersions {
   readonly images: ReadonlySet<string>
   /** The app's image repositories. Images in other repositories are never removed. */
   readonly names: ReadonlySet<string>
-  /** Node label keys. */
+  /** Keys of the node labels to keep. Each label marks the nodes that have the image of one version. */
   readonly labels: ReadonlySet<string>
 }
 
@@ -107,7 +107,8 @@ async function removeImages(engine: Engine, kept: RetainedVersions, signal: Abor
     if (references.some((name) => keptDigests.has(name.split('@')[1] ?? '') || kept.images.has(name)))
       continue
     for (const name of references) {
-      // Force removal, because stopped containers still reference the image. Docker keeps images of running containers.
+      // Force the removal, because stopped containers still reference the image. Even then, Docker does not
+      // delete an image that a running container uses.
       const removal = {
         method: 'DELETE',
         path: `/images/${name}`,

@@ -1,4 +1,5 @@
-// Removes an app's services, images and stored history. Its volumes are removed only if the action lists them.
+// Removes an app's services, images and stored history. The app's volumes are removed only if the action lists
+// them. The volumes of previews are always removed.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { readPreviewMark, previewsOf } from '../../../shared/apps/appPreviews.ts'
 import { readCanaryRecord, readAppRecord } from '../../../shared/apps/appRecord.ts'
@@ -31,7 +32,6 @@ function servicesOf(
   return [mainService, ...all.filter(({ labels }) => readCanaryRecord(labels)?.app === app)]
 }
 
-/** The volumes listed in the action, plus those created for previews. */
 function getVolumesToRemove(
   { volumes }: RemoveApp,
   mainService: Service,

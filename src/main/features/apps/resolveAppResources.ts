@@ -19,13 +19,13 @@ export type ResourceRequest = Pick<
   'app' | 'address' | 'secrets' | 'volumes' | 'networks'
 > &
   Pick<DeployApp, 'domain' | 'proxy'> & {
-    /** Regenerate the existing route's labels for the current Traefik configuration. */
+    /** If true, the app's Traefik labels are regenerated to match the current Traefik configuration. */
     readonly renewsRoute?: boolean
   }
 
 /**
  * Throws `input.invalid` if Traefik cannot route the domain, or if a secret or network does not exist.
- * @param fallbackHostname the node for new volumes
+ * @param fallbackHostname the node on which to create new volumes if the app is not running yet
  */
 export async function resolveAppResources(
   engine: Engine,
@@ -34,7 +34,7 @@ export async function resolveAppResources(
     app,
     address,
     domain: singleDomain,
-    proxy: wanted,
+    proxy: proxySettings,
     secrets: names,
     volumes,
     networks,
@@ -50,8 +50,8 @@ export async function resolveAppResources(
     : renewsRoute === true && singleDomain === undefined && address === undefined
       ? await findProxy(engine, state, tools, signal).catch(() => null)
       : null
-  const needsSetup = domain !== undefined && domain !== '' && found === null && wanted !== undefined
-  const proxy = needsSetup ? getPlannedProxy(wanted) : found
+  const needsSetup = domain !== undefined && domain !== '' && found === null && proxySettings !== undefined
+  const proxy = needsSetup ? getPlannedProxy(proxySettings) : found
   if (domain && proxy === null) {
     const traefikService = [...state.services.values()].find(({ image }) => isTraefik(image))
     throw new AppError(
@@ -75,10 +75,12 @@ export async function resolveAppResources(
   const network = networkId ?? (needsSetup ? (proxy?.network ?? null) : null)
   const allSecrets =
     names === undefined || names.length === 0 ? [] : await listObjects(engine, 'secret', signal)
-  const secrets = names?.map((wanted) => {
-    const found = allSecrets.find(({ name }) => name === wanted)
+  const secrets = names?.map((secretName) => {
+    const found = allSecrets.find(({ name }) => name === secretName)
     if (found === undefined)
-      throw new AppError('input.invalid', `There is no secret ${wanted} in this swarm.`, { field: 'secrets' })
+      throw new AppError('input.invalid', `There is no secret ${secretName} in this swarm.`, {
+        field: 'secrets',
+      })
     return { id: found.id, name: found.name }
   })
   return {

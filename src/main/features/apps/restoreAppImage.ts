@@ -23,7 +23,7 @@ interface RestoredApp {
   readonly loadArchive: ((node: SwarmNode, tag: string) => Promise<void>) | null
 }
 
-/** Returns the spec with an image that the nodes can run. Errors: `git.*`, `build.failed`, `ssh.*`. */
+/** Returns the spec with an image that the nodes can run. Throws `git.*`, `build.failed` or `ssh.*`. */
 export async function* restoreAppImage(
   { spec, record, loadArchive }: RestoredApp,
   tools: AppTools,
@@ -40,7 +40,7 @@ export async function* restoreAppImage(
   }
   const { node: builder } = chooseBuilder(nodes.values(), criteria)
   const version = record.versions.find(({ image }) => image === imageOf(spec))
-  // The user has set an image that Swarmdeck did not build.
+  // The user has set an image that Swarmdeck did not build, so there is nothing to restore.
   if (version === undefined) return spec
   if (!version.image.startsWith(localImageName(app))) {
     yield { detail: 'Pulling the image' }
@@ -58,7 +58,8 @@ export async function* restoreAppImage(
     }
   }
   const tag = `${localImageName(app)}:${version.commit}`
-  // The images of the other versions were lost too, so a rollback must not offer them.
+  // Only the current version's image is restored. Drop the other versions from the history, so that the user
+  // cannot roll back to a missing image.
   const withImage = (image: string): RawSpec =>
     withRecord(withVersion(spec, app, { ...version, image }), {
       ...record,

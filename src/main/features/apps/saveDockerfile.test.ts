@@ -7,7 +7,7 @@ import { saveDockerfile } from './saveDockerfile.ts'
 
 const text = 'FROM node:24\n'
 let home = ''
-/** The shared bare repository. */
+/** The URL of the bare repository that the tests push to. */
 let url = ''
 let clone = ''
 let first = ''
@@ -55,7 +55,7 @@ it("commits the Dockerfile once, in the app's folder, with the local Git identit
   expect(git('show', '--stat', '--format=%H', saved.commit)).toMatch(
     new RegExp(`^${saved.commit}\\s+web/Dockerfile \\| 1 \\+\\s+1 file changed`),
   )
-  // Retrying after a later failure returns the same commit.
+  // Saving again, as a retried deploy would, returns the same commit.
   expect(await save()).toEqual(saved)
 
   writeFileSync(join(home, '.gitconfig'), '[user]\n\tname = jon\n\temail = jon@lab\n')

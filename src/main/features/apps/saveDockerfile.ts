@@ -7,7 +7,7 @@ import { withHistory, type Git, type GitDeps } from '../../core/git/cloneGit.ts'
 
 export interface NewDockerfile {
   readonly source: AppSource
-  /** The branch's head when the repository was inspected. */
+  /** The latest commit of the branch at the time when the repository was inspected. */
   readonly commit: string
   readonly text: string
 }
@@ -57,7 +57,7 @@ export const saveDockerfile = (
     return { commit: newCommit, subject }
   })
 
-/** Returns Git options for a fallback author, or none if an identity is configured on this computer. */
+/** Returns Git options that make Swarmdeck the author, unless this computer has a Git identity configured. */
 const getAuthorOptions = (git: Git): Promise<string[]> =>
   git(['-c', 'user.useConfigOnly=true', 'var', 'GIT_AUTHOR_IDENT']).then(
     () => [],
@@ -83,7 +83,7 @@ async function push(git: Git, commit: string, branch: string): Promise<void> {
   }
 }
 
-/** Prefers the server's message and falls back to Git's. */
+/** Explains why a push failed. Uses the Git server's message if there is one, and Git's own otherwise. */
 function getRejectionReason({ code, message, details }: AppError): string {
   if (code === 'git.loginNeeded') return 'no saved credentials have write access to the repository'
   const rawOutput = details?.['said']

@@ -1,6 +1,6 @@
 // Copies an app's image to nodes that lost the image or joined the swarm later. This applies only to apps
-// without a registry. The image comes from another node or from the registry embedded in Swarmdeck. Only the
-// process that holds the lease for background work does this.
+// without a registry. The image comes from another node or from the registry embedded in Swarmdeck. If several
+// Swarmdeck processes share a data folder, only the one that runs background jobs copies images.
 import { z } from 'zod'
 import { appsOf } from '../../../shared/apps/appRecord.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -20,7 +20,7 @@ const COPY_TIMEOUT_MS = 30 * 60_000
 export interface SyncImagesDeps {
   readonly tools: Pick<ActionTools, 'clusterState' | 'nodeHost' | 'imageRegistry' | 'unreachableNodes'>
   readonly readOnly: boolean
-  /** Returns a manager's engine. */
+  /** Returns the Docker API client of a manager node. */
   readonly engine: (signal: AbortSignal) => Promise<Engine>
 }
 

@@ -20,7 +20,7 @@ const pebble = process.env['PEBBLE_PATH'] ?? ''
 const shop = 'shop.example.com'
 const settings = { kind: 'app.proxy', node: 'node1', email: 'ops@lab.test' } as const
 
-// The lab has no DNS, so resolve every name to node1.
+// The test swarm has no DNS server, so resolve every domain to node1.
 const siteChecks = { resolve: async () => ({ address: addressOfNode(1) }) }
 
 describe.skipIf(!hasLab || traefik === '')('an app behind Traefik, on the lab', () => {
@@ -256,7 +256,7 @@ function startTraffic() {
 function startAuthorities(program: string): Authorities {
   const address = addressOfNode(2)
   const onNode2 = (...args: string[]): string => labScript('exec', 'node2', ...args)
-  // A long-lived lab may still have Pebble processes from an earlier run.
+  // Stop any Pebble processes that an earlier test run left behind.
   onNode2('sh', '-c', 'kill $(cat /pebble-*.pid 2>/dev/null) 2>/dev/null; rm -f /pebble')
   labInput(readFileSync(program), 'exec', 'node2', 'sh', '-c', 'cat >/pebble')
   labInput(`${addressOfNode(1)} ${shop}\n`, 'exec', 'node2', 'tee', '-a', '/etc/hosts')

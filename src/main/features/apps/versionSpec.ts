@@ -18,7 +18,7 @@ export interface DeployInfo extends Pick<AppVersion, 'at' | 'by'> {
   readonly login: string
 }
 
-/** @param previousRecord must be freshly read, because settings may have changed during the build */
+/** @param previousRecord the app's record. Read it after the build, because settings can change meanwhile. */
 export function buildAppRecord(
   { image }: BuiltVersion,
   { plan, at, by }: DeployInfo,
@@ -52,7 +52,7 @@ export function buildAppRecord(
 
 /**
  * Throws `engine.conflict` if no eligible node has the image, because the tasks would stay pending forever.
- * @param current null for a new app
+ * @param current the service's current spec, or null for a new app
  */
 export function buildVersionSpec(
   built: BuiltVersion,

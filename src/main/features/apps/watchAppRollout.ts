@@ -22,7 +22,7 @@ export interface NewVersion {
   readonly isNew: boolean
 }
 
-/** `finding` describes a problem with the app's port. */
+/** `finding` is set if the app does not listen on the expected port. */
 export type StartResult =
   | { readonly state: 'runs'; readonly finding: PortFinding | null }
   | { readonly state: 'failed'; readonly finding: PortFinding | null; readonly error: AppError }
@@ -35,12 +35,12 @@ export async function* watchAppRollout(
   tools: Pick<ActionTools, 'nodeHost'>,
   stopSignal: AbortSignal,
 ): AsyncGenerator<StepProgress, StartResult> {
-  // An empty health check marks an app that serves no requests.
+  // An empty health check setting means that the app serves no requests, so there is no port to watch.
   const port = check.healthCheck === '' ? null : check.port
   const ports = watchPort({ id: service.id, image, port }, stepTools, tools)
   const follower = watchServiceUpdate(service.id, false)
-  const poll: Follower['poll'] = async (...stepTools) => {
-    const status = await follower.poll(...stepTools)
+  const poll: Follower['poll'] = async (...args) => {
+    const status = await follower.poll(...args)
     const { done, total } = status.progress ?? { done: 0, total: 0 }
     if (status.state !== 'running' || done === total || !ports.failsCheck) return status
     const finding = port === null ? null : diagnosePort(ports.listeners, port)

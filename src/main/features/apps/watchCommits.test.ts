@@ -163,7 +163,7 @@ it('with auto-deploy off, lists pending commits and polls less often', async () 
   expect(deployed).toEqual([])
 })
 
-it('ignores a commit that is already claimed', async () => {
+it('ignores a commit whose deploy has already been started', async () => {
   newest = commit('b')
   const claim = { commit: commit('b').slice(0, 12), by: 'mia', at: '2026-12-01T10:00:00Z' }
   watched = { ...watched, service: { labels: claimLabel(claim), update: settled } }

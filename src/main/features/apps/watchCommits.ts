@@ -1,6 +1,6 @@
-// Polls the repositories of apps and Git-backed stacks for new commits. Deploys an app if auto-deploy is
-// enabled for it. A webhook triggers an immediate check. Only the process that holds the lease for
-// background work does this.
+// Polls the repositories of apps and Git-backed stacks for new commits, and deploys apps that have auto-deploy
+// enabled. A webhook triggers an immediate check. If several Swarmdeck processes share a data folder, only the
+// one that runs background jobs polls.
 import { readDeployClaim, newCommitOf } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { App, AppBuild, AppCommits, RepositoryCommit } from '../../../shared/model/app.ts'
@@ -19,7 +19,10 @@ export interface WatchedApp {
   readonly service: Pick<Service, 'labels' | 'update'>
   /** The canary service, if there is one. */
   readonly next?: (Pick<Service, 'health'> & { readonly tasks: readonly Task[] }) | undefined
-  /** True during an operation on the app. Builds must not overlap, because the older build could finish last. */
+  /**
+   * True while an operation on the app is running. Auto-deploy waits during that time, because an older build
+   * could otherwise finish last and replace a newer version.
+   */
   readonly isChanging?: boolean
   readonly readOnly: boolean
 }
@@ -31,11 +34,11 @@ export interface FollowedRepository {
   readonly follower: string
 }
 
-/** A branch that a stack tracks, or the set of branches that get previews. */
+/** A polling job. It checks either the branch that a stack is deployed from, or an app's preview branches. */
 export interface FollowedBranch {
   /** Must be stable across polls. */
   readonly id: string
-  /** Omitted if unknown. */
+  /** Used to match webhooks to this job. Omitted if the repository is unknown. */
   readonly repository?: FollowedRepository | undefined
   /** Checks for new commits and handles them. `isPushed` is true if a webhook reported a change. */
   readonly check: (signal: AbortSignal, isPushed: boolean) => Promise<void>
@@ -171,7 +174,7 @@ export class CommitWatch {
     }
   }
 
-  /** Checks one repository now. A failure is returned in `problem` instead of thrown. */
+  /** Checks one repository now. If the check fails, the result has the error message in its `problem` field. */
   async check(connectionId: string, app: App, signal: AbortSignal): Promise<AppCommits> {
     const { store, newest, recent } = this.#deps
     const storedCommits = store.commits(connectionId).find((each) => each.app === app.name)

@@ -49,7 +49,7 @@ interface WatchedService {
   readonly id: string
   /** The new version's image. */
   readonly image: string
-  /** Null disables the watch. */
+  /** The port that the app should listen on. If null, nothing is watched. */
   readonly port: number | null
 }
 
@@ -83,7 +83,7 @@ export function watchPort(
         stopped.signal,
         portConfirmed.signal.aborted,
       ).catch((error: unknown) => {
-        // A missing shell is permanent, so give up immediately.
+        // Give up immediately if the node has no shell access, because retrying cannot help.
         failures += error instanceof AppError && error.code === 'host.noShell' ? MAX_FAILURES : 1
         return null
       })

@@ -5,14 +5,14 @@ import { pluralize } from '../../core/actions/consequence.ts'
 import type { AutomationDeps, Problem } from './deps.ts'
 import type { Runner } from './ruleRunner.ts'
 
-/** Marks all existing alerts as handled, so that a new or re-enabled rule reacts only to later ones. */
+/** Marks all existing alerts as handled, so that a new or re-enabled rule reacts only to future alerts. */
 export function skipPastAlerts({ newestAlertId }: AutomationDeps, rule: AutomationRule): AutomationRule {
   if (rule.when.kind !== 'alert') return rule
   return { ...rule, answered: { id: newestAlertId(), since: new Date().toISOString() } }
 }
 
 /**
- * Starts one run for all alerts that were raised since the last check.
+ * Runs the rule if matching alerts were raised since the last check. Several alerts cause a single run.
  * @returns the problem that keeps the rule from starting, or null
  */
 export function checkAlerts(

@@ -218,7 +218,7 @@ describe('a rule on a schedule', () => {
     expect(outcomes()).toEqual(['running'])
   })
 
-  it('follows a corrected clock, and does not run twice if the clock goes back slightly', () => {
+  it('reschedules after the clock is corrected, and does not run twice if the clock goes back slightly', () => {
     const automation = startProcess()
     const id = addDueRule(automation)
     const now = new Date()

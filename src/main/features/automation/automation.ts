@@ -1,5 +1,5 @@
-// Checks the triggers of all automation rules and reports the state of each rule. Only one process checks
-// the triggers at a time.
+// Checks the triggers of all automation rules and reports the state of each rule. If several Swarmdeck
+// processes share a database, only one of them checks the triggers.
 import { AppError } from '../../../shared/errors.ts'
 import type {
   AutomationRule,
@@ -26,7 +26,7 @@ const POLL_INTERVAL_MS = 2_000
 const LABEL_INTERVAL_MS = 10_000
 const MAX_LISTED_RUNS = 50
 
-/** How long a problem may last before it raises an alert. */
+/** If a rule cannot run for this long, an alert is raised. `ALERT_DELAY_MS` lists the exceptions. */
 const DEFAULT_ALERT_DELAY_MS = 3_600_000
 const ALERT_DELAY_MS: Partial<Record<RuleProblem['code'], number>> = {
   tokenRevoked: 0,
@@ -41,7 +41,7 @@ export interface RuleFailure {
   readonly because: string
   /** True if a run failed, false if the rule cannot run. */
   readonly hasRun: boolean
-  /** True if the rule still works, but its owner's token expires soon. */
+  /** True if the rule still works, but will be disabled soon because its owner's access token expires. */
   readonly isExpiring?: true
 }
 
@@ -105,7 +105,7 @@ export class Automation {
    */
   runNow(id: string): AutomationRun {
     const { rule, nextAt } = this.rules.get(id)
-    // The replica count in an autoscaling rule's action is only a placeholder.
+    // An autoscaling rule cannot be run manually, because the replica count in its action is only a placeholder.
     if (rule.when.kind === 'load')
       throw new AppError('input.invalid', `${rule.name} runs only when the load changes.`, {
         hint: 'To change the replica count now, scale the service manually.',
@@ -148,7 +148,7 @@ export class Automation {
     setFollowLabels(this.#deps, connectionId, on)
   }
 
-  /** Names or ids of the services that an enabled autoscaling rule scales. */
+  /** Returns the names or IDs of the services that have an enabled autoscaling rule. */
   scaledByLoad(connectionId: string): ReadonlySet<string> {
     const rules = this.#deps.ruleStore.rules(connectionId)
     return new Set(rules.flatMap(({ rule }) => (rule.on ? (scaledService(rule) ?? []) : [])))
@@ -236,7 +236,7 @@ export class Automation {
   #checkTrigger(stored: StoredRule, now: Date): Problem | null {
     const { rule } = stored
     const { when } = rule
-    // The commit watcher checks these rules on its own timer.
+    // `CommitWatch` polls the repositories of these rules separately, so leave their status unchanged.
     if (when.kind === 'commit') return rule.problem
     if (when.kind === 'load') return this.#load.check(rule, when, now)
     const stall = this.#runner.stall(rule)
@@ -248,8 +248,8 @@ export class Automation {
   }
 
   /**
-   * Stores an exception as the rule's `problem`. The next successful check clears it. Other rules are
-   * unaffected.
+   * Stores an exception as the rule's `problem`, so that the other rules can still be checked. The next
+   * successful check clears the problem.
    */
   #reportError(rule: AutomationRule, error: unknown): void {
     if (rule.problem?.code !== 'internal')

@@ -4,7 +4,7 @@ import { simulateScaling, Autoscaler } from './autoscaler.ts'
 const limits = { target: 60, min: 2, max: 12 }
 const MINUTE_MS = 60_000
 
-/** Returns the replicas after each sample. Samples are a minute apart. */
+/** Returns the replica count after each sample. Samples are a minute apart. */
 function run(percents: readonly number[], replicas = 4): number[] {
   const scaling = new Autoscaler()
   let current = replicas
@@ -35,7 +35,7 @@ it.each([
   expect(run(percents)).toEqual(replicas)
 })
 
-it('returns to its limits after the service was scaled manually', () => {
+it('brings the replica count back within the limits after the service was scaled manually', () => {
   expect(run([1], 1)).toEqual([2])
   expect(run([60], 20)).toEqual([12])
 })

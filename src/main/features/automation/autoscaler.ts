@@ -13,11 +13,11 @@ export interface LoadSample {
 
 const TOLERANCE = 0.1
 const SCALE_DOWN_WINDOW_MS = 5 * 60_000
-/** Measurements arrive at least once a minute. After a longer gap than this, the load in between is unknown. */
+/** Samples normally arrive at least once a minute. After a gap longer than this, older samples are discarded. */
 const MAX_GAP_MS = 150_000
 
 export class Autoscaler {
-  /** The replica counts that were needed within the scale-down window. */
+  /** The replica count that each sample called for, over the last `SCALE_DOWN_WINDOW_MS`. */
   #recommendations: Array<{ readonly at: number; readonly replicas: number }> = []
   readonly #maxGapMs: number
 
@@ -25,7 +25,7 @@ export class Autoscaler {
     this.#maxGapMs = maxGapMs
   }
 
-  /** Returns the replicas to run now. Call it once per sample. */
+  /** Returns the number of replicas that should run now. Call this once for each sample. */
   next(
     { target, min, max }: Pick<ByLoad, 'target' | 'min' | 'max'>,
     { at, percent, replicas }: LoadSample,

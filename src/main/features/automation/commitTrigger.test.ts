@@ -48,7 +48,7 @@ const outcomes = (): string[] => ruleStore.runs('c1', 10).map(({ outcome }) => o
 const blocked = new AppError('stack.blocked', 'It would remove shop_worker.')
 const unresolved = new AppError('image.unresolved', 'The registry is unreachable.')
 
-it('deploys a commit again if the branch is forced back to it', async () => {
+it('deploys a commit again after a force push resets the branch to it', async () => {
   await check(matches('1'))
   expect(started).toHaveLength(0)
   for (const head of ['2', '3', '2']) {

@@ -48,7 +48,7 @@ it('skip-running skips an overlapping run; otherwise the run waits', () => {
   expect([overlap({ 'swarm.cronjob.skip-running': 'True' }), overlap({})]).toEqual(['skip', 'wait'])
 })
 
-it('a plan mentions the labels unless swarm-cronjob handles them', () => {
+it('a deploy plan mentions the labels unless swarm-cronjob handles them', () => {
   const job = { name: 'report', spec: { Labels: { 'swarm.cronjob.enable': 'true' } } }
   const scheduler = {
     name: 'cron',

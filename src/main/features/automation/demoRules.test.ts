@@ -12,7 +12,7 @@ import { startFastClock } from '../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)
 
-test('the demo has rules, runs and backups that stay apart from real ones and end with the process', async () => {
+test('the demo’s rules, runs and backups are separate from real ones, and are removed when Swarmdeck quits', async () => {
   // No sample rule is scheduled around noon, so none adds a run during the test.
   vi.setSystemTime(new Date(2026, 4, 4, 12))
   const homeDir = mkdtempSync(join(tmpdir(), 'swarmdeck-demo-rules-'))

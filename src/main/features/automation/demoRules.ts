@@ -10,7 +10,7 @@ import type { RunningWork } from '../../core/jobs/runningWork.ts'
 
 interface Sample {
   readonly name: string
-  /** If omitted, the disk alert triggers the rule. */
+  /** If omitted, the rule runs when the alert for low disk space fires. */
   readonly schedule?: string
   readonly action: ActionInput
   readonly on?: boolean
@@ -59,7 +59,7 @@ export function openDemoRules({ deps, clusters, self, work }: Core, handlers: Ha
   const started = new Map<string, { readonly created: Promise<void>; readonly ran: Promise<unknown> }>()
   let isClosed = false
 
-  // Failures are ignored, because the samples usually do not exist.
+  // Ignore failures. Removing a rule that does not exist fails, and at startup the sample rules are usually absent.
   const removeAll = () =>
     Promise.allSettled(SAMPLES.map((each) => client.automation.remove({ id: idOf(each) })))
 
@@ -141,7 +141,7 @@ export function openDemoRules({ deps, clusters, self, work }: Core, handlers: Ha
       deps.worksInBackground === true &&
       !isClosed &&
       clusters.all().some(({ demo, name }) => demo && name === clusterName),
-    /** Call after running work has stopped. */
+    /** Removes the sample rules. Call this after all running operations have stopped. */
     close: async (): Promise<void> => {
       isClosed = true
       if (started.size > 0) await removeAll()

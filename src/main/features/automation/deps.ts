@@ -35,10 +35,10 @@ export interface AutomationDeps {
    */
   readonly getStallReason: (connectionId: string, action: Action) => string | null
   readonly isConnected: (connectionId: string) => boolean
-  /** The alerts of one alert rule that were raised after `mark`, oldest first. */
+  /** Returns the alerts that an alert rule has raised since the given cursor, oldest first. */
   readonly alertsAfter: (connectionId: string, ruleId: string, mark: AlertCursor) => readonly RaisedAlert[]
   readonly alertRules: () => ReadonlyArray<Pick<AlertRule, 'id' | 'name'>>
-  /** Undefined if the cluster is not connected or has no such service. */
+  /** Returns the service's current image, or undefined if the cluster is not connected or has no such service. */
   readonly imageOf?: (connectionId: string, service: string) => string | undefined
   readonly newestAlertId: () => number
   /** Compares a deployed stack with its Git branch. Null if there is currently nothing to compare. */
@@ -50,13 +50,13 @@ export interface AutomationDeps {
   /** Tracks a run, so that shutdown waits until its outcome is recorded. */
   readonly track: <T>(rule: AutomationRule, run: () => Promise<T>) => Promise<T>
   readonly tokens: () => readonly TokenState[]
-  /** Writes a change of a rule to the audit log. */
+  /** Records in the audit log that a rule was changed. */
   readonly audit: (caller: Caller, rule: AutomationRule, text: string) => void
   readonly caller: Caller
   readonly log: Log
 }
 
-/** A rule problem without its start time, which is added when the problem is stored. */
+/** The reason that a rule cannot run. The `since` timestamp is added when the problem is stored. */
 export type Problem = Omit<RuleProblem, 'since'>
 
 export interface RaisedAlert extends Readonly<AlertCursor> {
@@ -67,8 +67,8 @@ export interface RaisedAlert extends Readonly<AlertCursor> {
 
 export interface Load extends LoadSample {
   /**
-   * Estimates how many additional tasks fit on the nodes, up to `more`. Also returns the reasons why the
-   * remaining tasks do not fit.
+   * Estimates how many of the requested additional tasks fit on the nodes, and explains why the remaining
+   * tasks do not fit.
    */
   readonly checkCapacity: (more: number) => Pick<CapacityEstimate, 'placed' | 'reasons'>
 }

@@ -1,5 +1,5 @@
-// API handlers for automation rules. They write audit log entries and run the access checks that need the
-// stored rule.
+// API handlers for automation rules. They write audit log entries. They also check the caller's access if the
+// required permissions depend on the actions of a stored rule.
 import { isDeepStrictEqual } from 'node:util'
 import { assertAccess } from '../../../shared/access/access.ts'
 import { getRequiredAccess, type Action } from '../../../shared/actions/index.ts'

@@ -39,7 +39,7 @@ function deploy(image: string, state = 'completed'): void {
   service = { Spec, PreviousSpec: service.Spec, UpdateStatus: { State: state } }
 }
 
-/** Any later change of the service, such as scaling, overwrites what Docker knows about the last update. */
+/** Simulates scaling the service. Like any change, this erases Docker's record of the previous update. */
 function scale(): void {
   service = { ...service, PreviousSpec: service.Spec, UpdateStatus: null }
 }
@@ -135,7 +135,7 @@ async function expectNothingSent(): Promise<void> {
 describe.each<Fields>([{ newest: 'build' }, {}])('a rule with %j', (fields) => {
   beforeEach(() => saveRule(fields))
 
-  test('sends nothing for the same digest, and rolls out a new one', async () => {
+  test('does not update the service if the digest is unchanged, and rolls out a new digest', async () => {
     await expectNothingSent()
     registry['web:1.0'] = 'b'
     await runRule()
@@ -257,7 +257,7 @@ describe('a rule that follows the tag of the service', () => {
     await expectRejection('input.invalid')
   })
 
-  test('asks the data guard before it changes anything', async () => {
+  test('checks for risks to data before it changes anything', async () => {
     registry['web:1.0'] = 'b'
     const guardData = () => Promise.reject(new Error('at risk'))
     await expect(runRule('converged', { guardData })).rejects.toThrow('at risk')

@@ -1,6 +1,6 @@
-// Tracks the state that image update rules need between runs: `lastImage` and `except`. The state is stored
-// in the rule's actions, so it survives restarts and a move to another host. services/imageRule.ts
-// interprets the state.
+// Tracks the state that image update rules need between runs: the image that the rule last saw (`lastImage`)
+// and the images that it must not deploy again (`except`). The state is stored in the rule's actions, so it
+// survives restarts and a move to another host. services/imageRule.ts interprets the state.
 import type { Action, ActionOf } from '../../../shared/actions/index.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
 import { imageReference } from '../../../shared/model/serviceSpec.ts'
@@ -16,7 +16,7 @@ export const MAX_REJECTED_IMAGES = 50
 const isImageAction = (action: Action): action is ImageAction => action.kind === 'service.image'
 
 function withRejected(action: ImageAction, images: readonly string[]): ImageAction {
-  // An invalid reference would make the whole stored rule unreadable.
+  // Drop invalid image references, because the stored rule would then fail schema validation.
   const valid = images.filter((image) => imageReference.safeParse(image).success)
   const except = [...new Set([...(action.except ?? []), ...valid])].slice(-MAX_REJECTED_IMAGES)
   return images.length === 0 ? action : { ...action, except }
@@ -50,9 +50,9 @@ export function imageRuleTools(ruleStore: RuleStore, { ruleId }: Caller): Pick<A
 }
 
 /**
- * Adds image state to the actions of a new or edited rule. If the target image changed, `lastImage` is reset
- * to the service's current image. Other edits leave `lastImage` unchanged. Otherwise an edit could make the
- * rule revert a newer release.
+ * Adds image state to the actions of a new or edited rule. If the edit changes the target image, `lastImage` is
+ * reset to the service's current image. Other edits keep `lastImage`, because resetting it could make the rule
+ * revert a newer release that someone deployed in the meantime.
  * @param currentImage returns undefined if the cluster is unreachable or has no such service
  */
 export function withImageState(

@@ -38,7 +38,7 @@ interface AutomationFeatureDeps {
 }
 
 const DAY_MS = 24 * 3_600_000
-/** Timeout for reading a job's output and cleaning up. The log stream never ends if the node is unreachable. */
+/** Timeout for removing a job's old containers after a run, in case a node is unreachable. */
 const JOB_FINISH_TIMEOUT_MS = 2 * 60_000
 
 export function createAutomationFeature(
@@ -162,7 +162,7 @@ export function createAutomationFeature(
     allRules: (connectionId: string) => ruleStore.rules(connectionId).map(({ rule }) => rule),
     countEnabled: (connectionId: string) =>
       ruleStore.rules(connectionId).filter(({ rule }) => rule.on).length,
-    /** Runs at shutdown, before running work is canceled, so that no rule starts. */
+    /** Called at shutdown before operations are canceled, so that running rules are recorded as interrupted. */
     stop: () => automation.close(),
   }
 }

@@ -89,7 +89,7 @@ export function jobRuns({ clusters, nodeLinks }: Pick<Core, 'clusters' | 'nodeLi
       signal: AbortSignal,
     ): Promise<Operation> => {
       const job = jobOf(connectionId, action)
-      // Docker's task history limit already covers services that are not in a job mode.
+      // Only jobs need cleanup. For other services, Docker's task history limit removes old containers.
       if (job === null || !isJob(job) || signal.aborted) return operation
       const at = new Date().toISOString()
       const cleanup = (await cleanUp(connectionId, job, signal)).map((text) => ({ at, text }))

@@ -8,7 +8,10 @@ import type { AutomationDeps, AutoscaledService } from './deps.ts'
 export const scaledService = ({ when, actions: [action] }: AutomationRule): string | null =>
   when.kind === 'load' && action?.kind === 'service.scale' ? action.service : null
 
-/** An autoscaling rule that a user created takes precedence over the service's labels. */
+/**
+ * Creates, updates and removes autoscaling rules to match the service labels. If a user has created an
+ * autoscaling rule for a service, that service's labels are ignored.
+ */
 export function syncLabelRules(
   { ruleStore: store, listAutoscaled }: AutomationDeps,
   connectionId: string,

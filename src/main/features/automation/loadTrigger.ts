@@ -1,4 +1,4 @@
-// Scales services by their load.
+// Runs autoscaling rules, which change a service's replica count based on its CPU or memory usage.
 import type { AutomationRule, ByLoad } from '../../../shared/model/automation.ts'
 import { pluralize, formatList } from '../../core/actions/consequence.ts'
 import type { AutomationDeps, Problem } from './deps.ts'
@@ -19,7 +19,7 @@ interface ScalingState {
 export class LoadTrigger {
   readonly #deps: AutomationDeps
   readonly #runner: Runner
-  /** By rule id. */
+  /** Keyed by rule ID. */
   readonly #states = new Map<string, ScalingState>()
 
   constructor(deps: AutomationDeps, runner: Runner) {

@@ -32,7 +32,7 @@ export function measureLoad(
   if (service?.mode.kind !== 'replicated')
     return { code: 'serviceMissing', text: `There is no replicated service ${name}` }
   if (service.mode.replicas === 0) return null
-  // The load of tasks that are starting or stopping is misleading.
+  // Wait until all tasks are running, because tasks that are starting or stopping distort the average.
   if (service.health !== 'running')
     return { code: 'serviceUnsettled', text: `Not scaling until all tasks of ${name} are running` }
   const measured = metrics.latest(connectionId)

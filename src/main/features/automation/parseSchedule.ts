@@ -1,10 +1,10 @@
-// Parses natural-language and cron schedules, and rejects ambiguous input. The normalized text (`words`)
-// always parses back to the same schedule.
+// Parses natural-language and cron schedules, and rejects ambiguous input. The result includes a normalized
+// description in `words`. Parsing that description again always gives the same schedule.
 import { AppError } from '../../../shared/errors.ts'
 
 export interface ParsedSchedule {
   readonly cron: string
-  /** The normalized text, without an interval's `starting …` suffix. */
+  /** The normalized description, such as `every 2 days at 03:00`. It does not include the start date. */
   readonly words: string
   readonly interval?: {
     readonly unit: 'days' | 'minutes'
@@ -27,7 +27,7 @@ const HINT = 'For example: daily at 03:00, Mon-Fri 9:00, every 2 h, monthly on t
 export const invalidSchedule = (message: string, field: 'schedule' | 'timeZone' = 'schedule'): AppError =>
   new AppError('input.invalid', message, { hint: HINT, field })
 
-/** Errors: `input.invalid` */
+/** Throws `input.invalid` if the text is not a valid schedule or is ambiguous. */
 export function parseSchedule(text: string): ParsedSchedule {
   const input = text.trim().replace(/\s+/g, ' ')
   if (input === '') throw invalidSchedule('Enter a schedule.')
@@ -53,7 +53,8 @@ function parseCron(input: string): ParsedSchedule {
   const seconds = fields.length === 6 ? fields.shift() : '0'
   if (!/^[0-5]?\d$/.test(seconds ?? ''))
     throw invalidSchedule('A rule runs at most once a minute. Use one number from 0 to 59 for the seconds.')
-  // A `?` here indicates a cron dialect whose sixth field is the year.
+  // A `?` in the hour or month position suggests a cron dialect that ends with a year field. Reject it, because
+  // every field would be read one position off.
   if (fields[1] === '?' || fields[3] === '?')
     throw invalidSchedule(
       'Use “?” only in the day-of-month or day-of-week field. With six fields, the first field is the seconds.',
@@ -143,14 +144,16 @@ function parseWindow(texts: readonly string[], stepHours: number, hasDays: boole
   if (passesMidnight && from.mayBePm && texts[1]?.endsWith('am') === true)
     throw invalidSchedule('Add am or pm to the start of the time window.')
   if (passesMidnight && hasDays)
-    throw invalidSchedule('A time window on certain days cannot pass midnight. Create two rules.')
+    throw invalidSchedule(
+      'A time window cannot cross midnight if the schedule is limited to certain days. Create two rules.',
+    )
   const length = Math.ceil(((to.hour - from.hour + 24) % 24) / stepHours)
   const hours = Array.from({ length }, (_, index) => (from.hour + index * stepHours) % 24)
   return { field: sortedUnique(hours).join(), words: `from ${formatTime(from)} to ${formatTime(to)}` }
 }
 
 interface Days {
-  /** Day of the month, month and day of the week. */
+  /** The last three cron fields: day of the month, month and day of the week. */
   readonly fields: string
   readonly words: string
   readonly everyDays?: number
@@ -283,7 +286,7 @@ function parseWeekdays(text: string): CronField | null {
   return { field, words: fromMonday.map((day) => `${DAY_NAMES[day]}s`).join(', ') }
 }
 
-/** `mon`, `monday` and `mondays` are 1; anything that is not a day is -1. */
+/** Returns the cron number of a weekday, such as 1 for `mon`, `monday` or `mondays`. Returns -1 for other words. */
 const dayNumber = (word: string): number =>
   word.length < 3 ? -1 : DAY_NAMES.findIndex((name) => `${name.toLowerCase()}s`.startsWith(word))
 
@@ -291,8 +294,8 @@ interface Time {
   readonly hour: number
   readonly minute: number
   /**
-   * True if the time could be either am or pm, such as `5`, `5:00` or `11`. False for `05:00`, `11:00` and `5
-   * am`.
+   * True if the time could be either am or pm, such as `5`, `5:00` or `11`. False if the time includes am or pm,
+   * or is written in 24-hour format, such as `05:00` or `11:00`.
    */
   readonly isAmbiguous: boolean
   /** Like `isAmbiguous`, but also true for `11:00`, because `every night at 11:00` means 23:00. */

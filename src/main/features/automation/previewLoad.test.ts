@@ -9,7 +9,7 @@ const history = (values: (number | null)[]) => ({
   memory: [],
 })
 
-it('returns the load in replicas, and the replicas that the rule would have run', () => {
+it('returns the replica count that the load needed, and the count that the rule would have set', () => {
   const { needed, replicas } = previewLoad(rule, history([9, 50, 50, null, 200, 200]), 100, MINUTE_MS)
   expect(needed).toEqual([1, 1, null, 4, 4])
   expect(replicas).toEqual([1, 1, 1, 4, 4])

@@ -1,4 +1,4 @@
-// Schedules as people write them, and when they are due.
+// Tests the parsing of natural-language schedules and the calculation of their run times.
 import { describe, expect, it } from 'vitest'
 import { lastTimes, getNextTime, nextTimes, readSchedule } from './readSchedule.ts'
 

@@ -1,4 +1,4 @@
-// Reads a schedule in a time zone, and computes when it is due. `parseSchedule.ts` has the grammar.
+// Applies a time zone to a schedule and computes its run times. `parseSchedule.ts` parses the text.
 import { Cron } from 'croner'
 import type { Schedule } from '../../../shared/model/automation.ts'
 import { formatTime, invalidSchedule, parseSchedule } from './parseSchedule.ts'

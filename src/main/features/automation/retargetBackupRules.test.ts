@@ -28,12 +28,12 @@ it.each<[string, Partial<DataMove>, string[], string[]]>([
   expect(actionsAfterMove([backup(...before)], { ...renamed, ...move })).toEqual([backup(...after)])
 })
 
-it('makes a restore test follow the new name', () => {
+it('updates a restore test to use the new volume name', () => {
   const test = action.parse({ kind: 'backup.test', destination: 'nas', copy: 'newest', name: 'data' })
   expect(actionsAfterMove([test], renamed)).toEqual([{ ...test, name: 'data-2' }])
 })
 
-it('leaves rules for other data, or for everything, untouched', () => {
+it('does not change rules that back up other data or all data', () => {
   const actions = [backup('logs@node1'), backup()]
   expect(actionsAfterMove(actions, renamed)).toBe(actions)
 })

@@ -5,7 +5,7 @@ import { stableStringify } from '../../../shared/util/json.ts'
 import type { DataSource } from '../../../shared/model/backup.ts'
 import type { DataMove } from '../../core/actions/tools.ts'
 
-/** @returns the same array if the move does not affect these actions */
+/** Points backup actions at the new volume. Returns the same array if the move affects none of the actions. */
 export function actionsAfterMove(actions: readonly Action[], move: DataMove): readonly Action[] {
   const usesOldVolume = (source: DataSource): boolean =>
     source.kind === 'volume' &&

@@ -10,9 +10,9 @@ import type { AutomationDeps } from './deps.ts'
 const EXPIRY_WARNING_MS = 7 * 24 * 3_600_000
 
 /**
- * Assigns a token to rules from earlier releases, which stored only the creator's name. Each rule is matched only
- * once, so a later token with the same name does not inherit it. A rule without a matching token keeps running,
- * because an upgrade must not stop backups.
+ * Earlier releases stored only the name of a rule's creator. This function makes the access token with that
+ * name the rule's owner. Each rule is matched only once, so a token that is created later cannot inherit the
+ * rule. A rule without a matching token keeps running, because an upgrade must not stop backups.
  */
 export function assignLegacyOwners({
   ruleStore,
@@ -25,7 +25,7 @@ export function assignLegacyOwners({
   }
 }
 
-/** The enabled rules, by the id of the token that owns them. */
+/** Groups the enabled rules by the ID of the access token that owns them. */
 export function rulesByToken(ruleStore: RuleStore): Map<string, OwnedRule[]> {
   const owned = new Map<string, OwnedRule[]>()
   for (const { rule } of ruleStore.rules()) {

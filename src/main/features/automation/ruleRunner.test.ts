@@ -1,4 +1,4 @@
-// Failures, waits and stored state of rules.
+// Tests how rules handle failures, how long they wait, and how their state is stored.
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { Action } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -46,7 +46,7 @@ async function setup(...args: Parameters<typeof testAutomation>) {
 }
 
 describe('one rule or action does not block the others', () => {
-  it('turns an exception into the problem of its rule', async () => {
+  it('reports an exception as a problem of the affected rule', async () => {
     let isBroken = true
     const { add, checkAfter, problemOf, alerts, started } = await setup({
       alertsAfter: () => {
@@ -116,7 +116,7 @@ describe('one rule or action does not block the others', () => {
 })
 
 describe('waits', () => {
-  it('alerts after an hour without the cluster, and still catches up', async () => {
+  it('raises an alert if the cluster is unreachable for an hour, and runs once it is reachable again', async () => {
     let isLive = false
     const { add, checkAfter, problemOf, alerts, ruleStore } = await setup({ isConnected: () => isLive })
     const rule = add()
@@ -145,7 +145,7 @@ describe('waits', () => {
     expect(ruleStore.runs('c1', 5)).toMatchObject([{ outcome: 'failed', code: 'timeout', trigger: 'alert' }])
   })
 
-  it('waits for the previous run for up to a day, also without catch-up', async () => {
+  it('waits up to a day for the previous run, even if catch-up is off', async () => {
     const { add, checkAfter, problemOf, ruleStore } = await setup({ isJobRunning: () => true })
     const rule = add({ overlap: 'wait', when: { ...hourly, catchUp: false } })
     checkAfter(1)
@@ -169,7 +169,7 @@ describe('waits', () => {
 })
 
 describe('recording runs', () => {
-  it('keeps a long run and its result, however many runs are skipped meanwhile', async () => {
+  it('keeps a long run and its result, no matter how many runs are skipped meanwhile', async () => {
     const { add, checkAfter, started, finish, alerts, ruleStore, database } = await setup()
     database.exec('PRAGMA synchronous = OFF')
     const { id } = add({ when: { ...hourly, cron: '* * * * *' } })
@@ -207,7 +207,7 @@ describe('recording runs', () => {
   })
 })
 
-it('fails a commit whose deploy started and then met a conflict', async () => {
+it('fails the run if a conflict occurs after the deploy has started', async () => {
   const { add, automation, finish, alerts } = await setup()
   const { id } = add({ when: { kind: 'commit' }, actions: [{ kind: 'stack.deployNewest', stack: 'shop' }] })
   automation.runNow(id)
@@ -302,7 +302,7 @@ describe('data stored before rules had codes and owners', () => {
     return fixture
   }
 
-  it('opens a problem without a code, and clears it when the rule works', async () => {
+  it('reads a stored problem that has no code, and clears it when the rule works', async () => {
     const { checkAfter, problemOf, alerts } = await withStoredRules()
     expect(problemOf({ id: 'ada' })).toBe('unknown')
     expect(alerts()).toHaveLength(3)

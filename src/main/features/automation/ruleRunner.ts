@@ -41,7 +41,7 @@ export const CLUSTER_UNREACHABLE: Problem = {
 export class Runner {
   readonly #deps: AutomationDeps
   readonly #closing = new AbortController()
-  /** By rule id. */
+  /** Keyed by rule ID. */
   readonly #active = new Map<string, ActiveRun>()
 
   constructor(deps: AutomationDeps) {
@@ -90,7 +90,7 @@ export class Runner {
     return true
   }
 
-  /** Resolves when the rule's current run is recorded. Undefined if this process is not running the rule. */
+  /** Returns a promise for the result of the rule's current run, or undefined if this process is not running it. */
   result(ruleId: string): Promise<RunOutcome> | undefined {
     return this.#active.get(ruleId)?.recorded
   }
@@ -134,8 +134,8 @@ export class Runner {
   }
 
   /**
-   * Returns a problem while the rule's runs are being skipped. Otherwise the user would not notice a job that
-   * never finishes.
+   * Returns a problem if runs are being skipped because the previous run is still in progress. Without this
+   * report, the user would not notice a job that never finishes.
    */
   skipping(rule: AutomationRule): Problem | null {
     if (!this.isBusy(rule) || this.#deps.ruleStore.runsOf([rule.id], 1)[0]?.code !== 'overlap') return null
@@ -163,7 +163,7 @@ export class Runner {
     )}`
   }
 
-  /** Never rejects: a run that is not recorded would block its rule. */
+  /** Records a result even if the run throws. Without a result, the rule would count as running forever. */
   async #runAndRecord(runId: number, rule: AutomationRule, cancelled: AbortSignal): Promise<RunOutcome> {
     try {
       return await this.#deps.track(rule, async () =>
@@ -257,7 +257,8 @@ export class Runner {
     // The run then counts as skipped. A conflict during the deploy counts as a failure, because the commit is
     // already recorded and will not be retried.
     const lostRace = when.kind === 'commit' && errorCode === 'engine.conflict' && operations.length === 0
-    // Retry only errors that occurred before Docker accepted the deploy. Later failures would repeat.
+    // Retry only if the error occurred before Docker accepted the deploy. A deploy that failed after that point
+    // would fail the same way again.
     const isTemporary = errorCode !== undefined && operations.length === 0 && !PERMANENT_ERRORS.has(errorCode)
     return {
       outcome: lostRace ? 'skipped' : 'failed',

@@ -40,13 +40,13 @@ export interface RuleStore {
   runsOf(ruleIds: readonly string[], limit: number): AutomationRun[]
   /** The latest run that succeeded or failed. */
   lastResult(ruleId: string): AutomationRun | null
-  /** Ignores skipped runs. */
+  /** Returns the most recent run that was not skipped. */
   latestRun(ruleId: string): AutomationRun | null
   isRunning(ruleId: string): boolean
-  /** Ids of the clusters in which service labels create rules. */
+  /** Returns the IDs of the clusters in which autoscaling rules are created from service labels. */
   followingLabels(): ReadonlySet<string>
   followLabels(connectionId: string, on: boolean): void
-  /** Finishes the runs of processes that have exited. */
+  /** Records `outcome` for every unfinished run whose Swarmdeck process has exited. */
   finishInterruptedRuns(outcome: RunOutcome): void
 }
 
@@ -69,7 +69,10 @@ const runRow = z.object({
 
 const HAS_RESULT = "document ->> 'outcome' IN ('done', 'failed')"
 
-/** Derives `trigger` for runs from earlier releases, which stored only `why`. Do not change the compared strings. */
+/**
+ * Earlier releases stored only the `why` text of a run, so `trigger` is derived from that text. The strings
+ * below must match the stored data exactly.
+ */
 function legacyTrigger({ why, commit }: Record<string, unknown>): AutomationRun['trigger'] {
   if (commit !== undefined) return 'commit'
   if (why === 'schedule') return 'schedule'
@@ -101,8 +104,8 @@ export function createRuleStore(database: DatabaseSync, isAlive?: (pid: number) 
     )
   const runs = (where: string, ...values: SQLInputValue[]) =>
     withStoreErrors('read the runs of rules', () =>
-      // Apply the sort and the limit in a subquery on the IDs, because the stored JSON of a run can contain a lot
-      // of output.
+      // The subquery sorts and limits only the IDs. Sorting whole rows would be slow, because a run's JSON can
+      // contain a lot of output.
       prepare(
         `SELECT * FROM automation_runs WHERE id IN (SELECT id FROM automation_runs WHERE ${where}) ORDER BY id DESC`,
       )

@@ -1,4 +1,5 @@
-// Reads and writes a rule with all its state, for a move to the always-on host.
+// Exports and imports a rule with its run history. This moves the rule from the desktop app to a Swarmdeck
+// server that is always running.
 import type { DatabaseSync } from 'node:sqlite'
 import { AppError } from '../../../shared/errors.ts'
 import type { RuleTransfer } from '../alwaysOn/index.ts'

@@ -33,7 +33,7 @@ export class Rules {
     return found
   }
 
-  /** @throws AppError `input.invalid`; `engine.conflict` if `keepId` is taken */
+  /** Throws `input.invalid` if the rule is invalid, or `engine.conflict` if a rule with the ID `keepId` exists. */
   add(
     { keepId, ...draft }: AutomationDraft & { readonly keepId?: string | undefined },
     caller: Caller,
@@ -59,8 +59,7 @@ export class Rules {
   }
 
   /**
-   * The caller becomes the rule's owner.
-   * @throws AppError `engine.notFound`, `input.invalid`
+   * Updates a rule and makes the caller its owner. Throws `engine.notFound` or `input.invalid`.
    */
   change(id: string, to: Partial<AutomationDraft>, caller: Caller): void {
     const { ruleStore: store } = this.#deps
@@ -76,19 +75,19 @@ export class Rules {
     else store.save(skipPastAlerts(this.#deps, { ...next, problem: null }), nextRunTime(next))
   }
 
-  /** @throws AppError `engine.notFound`, `input.invalid` */
+  /** Throws `engine.notFound` if the rule does not exist, or `input.invalid` if service labels manage it. */
   remove(id: string): void {
     rejectIfFromLabels(this.get(id).rule)
     this.#deps.ruleStore.remove(id)
   }
 
-  /** Accepts an alert's id or its name, and stores the id. */
+  /** A trigger can refer to an alert by ID or by name. Returns the trigger with the name replaced by the ID. */
   #resolveAlert(when: AutomationRule['when']): AutomationRule['when'] {
     if (when.kind !== 'alert') return when
     const all = this.#deps.alertRules()
     if (all.some(({ id }) => id === when.rule)) return when
     const hasName = ({ name }: { name: string }) => name.toLowerCase() === when.rule.trim().toLowerCase()
-    // Scripts may still use a default name from an earlier release.
+    // Also accept the names that built-in alerts had in earlier releases, because scripts may still use them.
     const [match, other] = (all.some(hasName) ? all : all.map(withLegacyName)).filter(hasName)
     if (match !== undefined && other === undefined) return { ...when, rule: match.id }
     const ids = all.map(({ id }) => id)

@@ -5,7 +5,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import type { Operations } from '../operations/index.ts'
 
-/** Timeout for a stopped operation's cleanup, such as restarting the services that a backup stopped. */
+/** How long a stopped operation may take to clean up. For example, a backup restarts the services it stopped. */
 const STOP_TIMEOUT_MS = 10 * 60_000
 
 /**

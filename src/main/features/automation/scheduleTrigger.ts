@@ -28,7 +28,8 @@ export function checkSchedule(
   // Fast path: the next run time is unchanged, so no database query is needed.
   if (nextAt !== null && nextAt.getTime() === upcoming?.getTime()) return null
   const next = getNextTime(schedule, notBeforeLastRun(ruleStore, rule, now))
-  // If the clock was ahead and has been corrected, the stored time is too far in the future.
+  // Reschedule if no run time is stored, or if the stored time is too far in the future. The latter happens
+  // when a system clock that was ahead is corrected.
   if (nextAt === null || (next !== null && nextAt > next)) {
     ruleStore.save(rule, next)
     return null
@@ -53,7 +54,10 @@ export function checkSchedule(
   return null
 }
 
-/** Prevents a duplicate run when the system clock is set back slightly. */
+/**
+ * Returns `now`, or the start of the last run if that is slightly in the future. This prevents a duplicate run
+ * after the system clock is set back.
+ */
 function notBeforeLastRun(ruleStore: RuleStore, rule: AutomationRule, now: Date): Date {
   const lastStart = new Date(ruleStore.latestRun(rule.id)?.beganAt ?? 0)
   return lastStart > now && lastStart.getTime() - now.getTime() < MAX_CLOCK_SKEW_MS ? lastStart : now

@@ -12,7 +12,7 @@ interface CryptRequest {
 const port = parentPort
 if (port === null) throw new Error('ageWorker must run in a worker thread.')
 
-// Without a listener, the thread would end before the stream does.
+// Keep this listener attached. Otherwise, the worker would exit before it has processed the whole stream.
 port.on('message', (request: CryptRequest) => void handleRequest(request))
 
 async function handleRequest(request: CryptRequest): Promise<void> {

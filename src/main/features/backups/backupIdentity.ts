@@ -1,6 +1,8 @@
-// Identifies backups by swarm ID and data ID. These IDs stay the same if the connection is renamed or a
-// different node reads a network share. Backups from earlier releases have neither ID. For those backups,
-// the data ID is derived from the manifest, and the swarm is matched by cluster name.
+// Identifies backups by two IDs: the swarm's ID, and a data ID that names the volume, network share or
+// database. Both stay the same if the connection is renamed or a different node reads a network share.
+//
+// Backups from earlier releases have neither ID. For those backups, the data ID is derived from the manifest,
+// and the swarm is matched by cluster name.
 import type { BackupManifest, ClusterData } from '../../../shared/model/backup.ts'
 import { shareAddress, volumeKind } from '../../../shared/storage/shareOptions.ts'
 
@@ -40,7 +42,7 @@ export function dataIdOf({ source, name, share }: Pick<ClusterData, 'source' | '
   return typeof share === 'string' ? `share:${share}` : `volume:${name}@${source.node}`
 }
 
-/** The data that a backup was made from, as far as its manifest describes it. */
+/** Returns the volume or database that a backup was made from, based on the backup's manifest. */
 export const originOf = ({
   kind,
   name,
@@ -55,11 +57,14 @@ export const originOf = ({
 export const dataIdOfBackup = (backup: Omit<Identity, 'cluster'>): string =>
   backup.dataId ?? dataIdOf(originOf(backup))
 
-/** Equal for backups of the same data in the same swarm. */
+/** Returns a key that is shared by all backups of the same volume or database in the same swarm. */
 export const seriesIdOf = (backup: Identity): string =>
   JSON.stringify([backup.swarmId ?? [backup.cluster], dataIdOfBackup(backup)])
 
-/** Matches legacy backups to swarms by cluster name. The caller saves the result so that it survives a rename. */
+/**
+ * Matches backups that have no swarm ID to swarms by connection name. The caller saves the matches, so that
+ * they remain valid if a connection is renamed.
+ */
 export function claimLegacyBackups(
   backups: readonly Pick<BackupManifest, 'cluster' | 'swarmId'>[],
   swarms: readonly Swarm[],

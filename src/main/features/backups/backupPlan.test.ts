@@ -70,7 +70,7 @@ describe('a share', () => {
     expect(kinds(planBackup(cluster, only(on('uploads', 'node1'))))).toEqual(['missing uploads'])
   })
 
-  it('is read once under two names, with the services of both', () => {
+  it('is read once if two volumes point to it, and lists the services of both volumes', () => {
     const cluster = inventory(
       [web, service('api', ['media:/data'])],
       [...volumes, volume('media', 'node1', ['api'], nfs)],
@@ -109,7 +109,7 @@ describe('an abandoned volume', () => {
     expect(abandoned(planBackup(moved, only(on('old', 'node2'))))).toEqual([false])
   })
 
-  it('is not a share that is in use under another name in the same backup', () => {
+  it('is not reported for a share that the same backup includes under another volume name', () => {
     const nfs = { options: NFS_OPTIONS }
     const cluster = inventory(
       [web],

@@ -47,7 +47,7 @@ export interface VolumeItem {
   readonly databases: readonly Service[]
   /** True if no service or container uses the volume on this node. */
   readonly isUnused: boolean
-  /** Set if the service has moved to another volume that this backup does not include. */
+  /** An error to report if the service has moved to another volume that this backup does not include. */
   readonly abandoned?: AppError
 }
 
@@ -59,7 +59,7 @@ export type BackupItem =
 
 export interface BackupPlan {
   readonly items: readonly BackupItem[]
-  /** The names of data and mounts that a label excludes. */
+  /** The names of the volumes, databases and mounts that a `swarmdeck.backup=false` label excludes. */
   readonly excluded: readonly string[]
   readonly unsupported: readonly UnsupportedMount[]
   /** Hostnames of down nodes that were skipped because they hold no service data. */
@@ -72,7 +72,7 @@ interface Context extends Inventory {
   readonly isQuiesced: boolean
 }
 
-/** Data that is gone or unreachable becomes a `missing` item, so that the rest is still backed up. */
+/** Does not throw for deleted or unreachable data. It becomes a `missing` item, and the rest is backed up. */
 export function planBackup(
   inventory: Inventory,
   {
@@ -127,7 +127,7 @@ export function planBackup(
 export const nameOf = (item: BackupItem | undefined): string =>
   item === undefined ? '' : item.kind === 'missing' ? item.name : item.data.name
 
-/** Several sources can name the same data, such as one share on two nodes. */
+/** Merges items that refer to the same data, such as a network share that is mounted on two nodes. */
 function withoutDuplicates(items: readonly BackupItem[]): BackupItem[] {
   const groups = Map.groupBy(items, (item) => (item.kind === 'missing' ? item : dataIdOf(item.data)))
   return [...groups.values()].flatMap(([first, ...others]) =>
@@ -158,7 +158,7 @@ function itemsOf(source: DataSource, context: Context): BackupItem[] {
   return source.kind === 'database' ? databaseItems(source.service, context) : [namedVolume(source, context)]
 }
 
-/** A database that is not running, or that is not dumped, is copied as files. */
+/** Plans a database dump. If the database is stopped or cannot be dumped, its volumes are backed up instead. */
 function databaseItems(reference: string, { state, volumes, all }: Context): BackupItem[] {
   const failed = (code: 'engine.notFound' | 'engine.conflict', text: string, hint: string): BackupItem[] => [
     missingItem(reference, new AppError(code, text, { hint })),
@@ -195,14 +195,14 @@ function databaseItems(reference: string, { state, volumes, all }: Context): Bac
       )
     : failed(
         'engine.conflict',
-        `${service.name} is not dumped, and no volume with its files was found. ${database.whyNotDumped}`,
+        `${service.name} cannot be dumped, and no volume with its files was found. ${database.whyNotDumped}`,
         `Mount a named volume at ${database.mountAt}, and check that its node is reachable.`,
       )
 }
 
 /**
- * Whether the volume holds the database's files. If Swarmdeck cannot dump this type of database, it does not
- * know the data folder. Every volume of the service is then assumed to hold database files.
+ * Whether the volume holds the database's files. If Swarmdeck cannot dump the database, every volume of the
+ * service is assumed to hold database files.
  */
 const holdsFilesOf = ({ database }: Service, volume: Volume): boolean =>
   database !== undefined && (!database.dumped || database.mount?.source === volume.name)
@@ -291,9 +291,10 @@ function markAbandoned(
 }
 
 /**
- * Handles nodes whose volumes could not be listed. Such a node fails the backup if a service may have data
- * on it. It also fails a full backup if it is up, because it may run standalone containers. Otherwise the
- * node is skipped.
+ * Decides what to do about each node whose volumes could not be listed:
+ * - If a service may have data on the node, the node is reported as a failure.
+ * - In a backup of all data, a node that is up is also a failure, because it may run standalone containers.
+ * - Any other node is skipped.
  */
 function checkUnreadNodes(
   services: readonly Service[],

@@ -50,7 +50,7 @@ test('distinguishes missing, outdated and unrestorable backups', () => {
   expect(statusesOf([], [{ ...nightly, stack: 'a' }], { stack: 'b' })[0]?.[1]).toContain('The only copy')
   expect(statusesOf([], [], { excluded: true })[0]?.[0]).toBe('excluded')
   expect(statusesOf([today], [nightly])[0]?.[0]).toBe('backedUp')
-  // Today's run may still be in progress, unless it failed.
+  // Yesterday's backup is recent enough while today's run may be in progress, but not after that run fails.
   expect(statusesOf([yesterday], [nightly])[0]?.[0]).toBe('backedUp')
   expect(statusesOf([yesterday], [failed])).toEqual([['outOfDate', '“Nightly” failed: nas is full', null]])
   expect(statusesOf([older], [nightly])[0]?.[0]).toBe('outOfDate')
@@ -92,7 +92,7 @@ test('does not report data as backed up if its newest backup is damaged or much 
   ])
 })
 
-test('a share has one series, whichever node read it and however its address is spelled', () => {
+test('groups the backups of a network share, regardless of the node that read it or the form of its address', () => {
   const nfs = (addr: string, device: string) => ({ type: 'nfs', o: `addr=${addr}`, device })
   const share = shareOf('local', nfs('nas', ':/srv/data'))
   const backups = [nfs('NAS', ':/srv//data/'), nfs('', 'nas:/srv/data')].map((options, index) =>

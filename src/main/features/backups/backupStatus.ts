@@ -32,7 +32,8 @@ type Status = Pick<DataWithBackups, 'state' | 'why'>
 
 /**
  * Lists each volume and database with its backups, followed by backups whose source is no longer in use.
- * @param others the other saved connections. Their backups are excluded, but backups of unknown swarms are included.
+ * @param others the swarms of the other saved connections. Their backups are left out. Backups of a swarm
+ * that has no saved connection are included.
  * @param backups the backups of all swarms, newest first
  */
 export function getBackupStatuses(
@@ -42,7 +43,7 @@ export function getBackupStatuses(
   backups: readonly StoredBackup[],
   rules: readonly BackupRule[],
 ): DataWithBackups[] {
-  const own = Map.groupBy(
+  const backupsByDataId = Map.groupBy(
     backups.filter((backup) => belongsTo(backup, swarm)),
     dataIdOfBackup,
   )
@@ -50,26 +51,27 @@ export function getBackupStatuses(
     backups.filter((backup) => ![swarm, ...others].some((each) => belongsTo(backup, each))),
     seriesIdOf,
   )
-  // A node with a hung share cannot list its volumes, but it is not lost.
+  // An unresponsive network share keeps a node from listing its volumes. Such a node does not count as lost.
   const hungNodes = new Set(
     nodes.flatMap(({ hostname, error }) => (error?.code === 'volume.mountFailed' ? hostname : [])),
   )
   const unreachable = new Set(nodes.flatMap(({ hostname, error }) => (error === null ? [] : hostname)))
   const hostnames = new Set(nodes.map(({ hostname }) => hostname))
-  // The node list is empty until the first scan finishes.
+  // A node is lost if it is unreachable or has left the swarm. An empty node list only means that the first
+  // scan has not finished.
   const isLost = (node: string): boolean =>
     (unreachable.has(node) && !hungNodes.has(node)) || (hostnames.size > 0 && !hostnames.has(node))
   const present = data.map((each): DataWithBackups => {
     const dataId = dataIdOf(each)
-    const series = own.get(dataId) ?? []
+    const series = backupsByDataId.get(dataId) ?? []
     const matchingRules = rules.filter(({ sources, stack = each.stack }) =>
       sources.length === 0 ? stack === each.stack : sources.some((source) => matchesSource(source, each)),
     )
     const status = getLostDatabaseStatus(each, series, isLost) ?? stateOf(each, series, matchingRules)
     return { ...each, ...status, dataId, cluster: null, copies: toSummaries(series) }
   })
-  for (const { dataId } of present) own.delete(dataId)
-  const absent = [...own.values(), ...foreign.values()].flatMap((series): DataWithBackups[] => {
+  for (const { dataId } of present) backupsByDataId.delete(dataId)
+  const absent = [...backupsByDataId.values(), ...foreign.values()].flatMap((series): DataWithBackups[] => {
     const [newest] = series
     if (newest === undefined) return []
     const { kind, node, service, image, bytes, swarmId, mounts = [] } = newest
@@ -107,16 +109,16 @@ export function getBackupStatuses(
 }
 
 /** Ignores the node when matching a network share, because any node can read it. */
-const matchesSource = (source: DataSource, { source: own, share }: ClusterData): boolean =>
+const matchesSource = (source: DataSource, { source: dataSource, share }: ClusterData): boolean =>
   source.kind === 'volume'
-    ? own.kind === 'volume' &&
-      source.volume === own.volume &&
-      (typeof share === 'string' || source.node === own.node)
-    : own.kind === 'database' && source.service === own.service
+    ? dataSource.kind === 'volume' &&
+      source.volume === dataSource.volume &&
+      (typeof share === 'string' || source.node === dataSource.node)
+    : dataSource.kind === 'database' && source.service === dataSource.service
 
 /**
- * Returns the backup status of a database on a lost node. A database also counts if its last backup came
- * from a lost node. Returns null for other databases.
+ * Returns a warning status if a database runs on a lost node, or if its latest backup was made on a lost node.
+ * Returns null otherwise.
  */
 function getLostDatabaseStatus(
   data: ClusterData,
@@ -134,7 +136,7 @@ function getLostDatabaseStatus(
   if (!isLost(newest.node)) return null
   return {
     state: 'outOfDate',
-    why: `It now runs on ${node}, but was last backed up on ${newest.node}, which cannot be reached. If the service started without its data, restore the backup.`,
+    why: `The database now runs on ${node}, but was last backed up on ${newest.node}, which cannot be reached. If the service started without its data, restore the backup.`,
   }
 }
 

@@ -1,5 +1,6 @@
 // Stores backups as files that can be restored without Swarmdeck: CLUSTER/NAME/2026-12-23T030000Z-RANDOM.tar.zst.
-// Each file has a manifest (`….json`) next to it, which is written last. Data without a manifest is not a backup.
+// Each data file has a JSON manifest next to it. The manifest is written last, so a data file without a
+// manifest is treated as incomplete.
 import { createHash, randomBytes } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
 import type { BackupManifest, DataKind } from '../../../shared/model/backup.ts'
@@ -39,7 +40,7 @@ interface Deps {
 interface Scan {
   readonly files: readonly StoredFile[]
   readonly backups: StoredBackup[]
-  /** The paths of manifests that cannot be parsed. A JSON file without a data file next to it is not counted. */
+  /** The paths of manifests that cannot be parsed. A JSON file counts as a manifest only if it has a data file. */
   readonly unreadable: readonly string[]
 }
 
@@ -83,7 +84,7 @@ export function createBackupStore({
       () => destinations.open(name, signal),
       (error) => {
         if (signal.aborted || !/^(?:backup\.destination|ssh\.|host\.)/.test(error.code)) return
-        // The next successful listing clears the problem, even if writes still fail.
+        // Record the error on the destination. It is cleared by the next successful listing, even if writes still fail.
         if (destinations.find(name).problem?.message !== error.message)
           log('warn', 'A backup destination is unavailable', { destination: name, error: error.message })
         destinations.recordProblem(name, error)
@@ -99,8 +100,8 @@ export function createBackupStore({
   }
 
   /**
-   * Completes a cached backup. For a backup from an earlier release, adds the swarm ID if it is known. For a
-   * volume that has moved, sets the current location.
+   * Returns a function that converts a cache entry to a `StoredBackup`. It adds the swarm ID to backups from
+   * earlier releases, if the ID is known. If the volume has moved since the backup, it sets the new location.
    */
   const toStoredBackup = (destination: string): ((cached: Omit<CachedBackup, 'version'>) => StoredBackup) => {
     const { legacyOwners = [] } = destinations.find(destination)
@@ -377,7 +378,7 @@ const newestFirst = (a: StoredBackup, b: StoredBackup): number => b.createdAt.lo
 const finalPath = (path: string): string =>
   path.endsWith(PARTIAL_FILE_SUFFIX) ? path.slice(0, -PARTIAL_FILE_SUFFIX.length) : path
 
-/** A folder name that is valid on every system. */
+/** Replaces characters that some file systems do not allow in a folder name. */
 const toSafeName = (name: string): string =>
   name.replaceAll(/[^\p{L}\p{N} ._-]/gu, '_').replace(/^\.+|[. ]+$/g, '_')
 

@@ -6,8 +6,8 @@ import type { Settings, SettingsRequest } from './definitions/readSettings.ts'
 export interface BackupTools extends ActionTools {
   readonly copies: ScopedBackups
   /**
-   * Stores the cluster definitions of all swarms, not only this swarm. An action that reads or removes a
-   * definition must therefore set `isShared`.
+   * Gives access to the cluster definitions of all swarms, not only this swarm. An action that reads or removes a
+   * definition must therefore set `isShared`, which requires the caller to have access to all clusters.
    */
   readonly definitions: DefinitionStore
   readonly readSettings: (request: SettingsRequest) => Settings

@@ -3,7 +3,7 @@
 import type { BackupManifest, FileProblem, RetentionPolicy } from '../../../shared/model/backup.ts'
 import type { BackupStorage } from './storage/storage.ts'
 
-/** The fields that are known before the data is read. If `dataId` is omitted, it is derived from the others. */
+/** The manifest fields that are known before the data is read. An omitted `dataId` is derived from the rest. */
 export type NewBackup = Pick<
   BackupManifest,
   'kind' | 'cluster' | 'name' | 'service' | 'node' | 'image' | 'volume' | 'mounts' | 'dataId'
@@ -32,14 +32,14 @@ interface BackupAccess {
   read(backup: BackupRef, signal: AbortSignal): AsyncIterable<Uint8Array>
   /** Reads one manifest. */
   find(backup: BackupRef, signal: AbortSignal): Promise<StoredBackup>
-  /** Newest first, including backups whose file is missing or has the wrong size. */
+  /** Lists the backups, newest first. Includes backups whose data file is missing or has the wrong size. */
   list(destination: string, signal: AbortSignal): Promise<StoredBackup[]>
   remove(backups: readonly BackupRef[], signal: AbortSignal): Promise<void>
 }
 
 export interface BackupStore extends BackupAccess {
   readonly open: (destination: string, signal: AbortSignal) => Promise<BackupStorage>
-  /** Errors: `backup.destinationRefused` if no passphrase is stored. */
+  /** Throws `backup.destinationRefused` if no passphrase is stored. */
   readonly passphraseOf: (destination: string) => string
   add(
     destination: string,
@@ -63,13 +63,14 @@ export interface ScopedBackups extends BackupAccess {
    * Compresses and stores the data, then verifies the stored size. The data is also encrypted if the
    * destination requires it. No files are left behind if `data` throws, `signal` aborts or the connection
    * breaks. This method does not delete old backups, so call `finishBackup` afterward.
-   * Errors: `backup.destinationFull`, `backup.destinationRefused`, `ssh.*`, and any error from `data`.
+   *
+   * Throws `backup.destinationFull`, `backup.destinationRefused` or `ssh.*`. Errors from `data` are passed on.
    */
   add(destination: string, backup: NewBackup, data: BackupData, signal: AbortSignal): Promise<StoredBackup>
   isOwn(backup: Pick<StoredBackup, 'cluster' | 'swarmId'>): boolean
   /** Like `list`, but only the backups of this swarm. */
   listOwn(destination: string, signal: AbortSignal): Promise<StoredBackup[]>
-  /** Returns the cached backups that have the same source and destination, newest first. */
+  /** Returns the cached backups that have the same source and destination as `backup`, newest first. */
   seriesOf(backup: StoredBackup): StoredBackup[]
   /** Predicts which backups `prune` could delete after the next backup of each source in `dataIds`. */
   wouldDelete(
@@ -84,8 +85,8 @@ export interface ScopedBackups extends BackupAccess {
    */
   prune(added: StoredBackup, keep: RetentionPolicy | undefined, signal: AbortSignal): Promise<StoredBackup[]>
   /**
-   * Records the result of a restore or restore test, without the error text. A failure is ignored if the
-   * backup did not cause it. Never throws.
+   * Records in the manifest whether a restore or restore test succeeded. The error text is not stored. Failures
+   * that the backup did not cause, such as a full disk, are not recorded. Never throws.
    */
   recordLoad(
     backup: BackupRef,

@@ -314,7 +314,7 @@ describe.skipIf(!hasLab)('the backup of a volume, on the lab', { tags: 'core' },
         meanwhile,
       })
       expect(operation.state, formatOperation(operation)).toBe('converged')
-      // The backup can finish between two polls, so read the order from Docker's events.
+      // Check Docker's event log, because polling could miss a container that is paused or stopped only briefly.
       const filters = expectedEvents[meanwhile].map((event) => `--filter=event=${event}`)
       const events = dockerOn(
         2,

@@ -1,4 +1,4 @@
-// A set of backup destinations, with the backups stored there and their problems.
+// Manages a set of backup destinations and the backups stored there, and reports their problems as alerts.
 import type { DatabaseSync } from 'node:sqlite'
 import { backUpData } from '../../../shared/actions/backups.ts'
 import type { Action } from '../../../shared/actions/index.ts'
@@ -114,9 +114,9 @@ export function openCatalog(
     )
     return destinationStore.list().flatMap((saved): Failure[] => {
       const { name, problem } = saved
-      const own = ruleTargets.filter(({ destination }) => destination === name)
-      if (problem === null || own.some(({ failed }) => failed)) return []
-      if (own.length === 0 && !stored.some(({ destination }) => destination === name)) return []
+      const matchingTargets = ruleTargets.filter(({ destination }) => destination === name)
+      if (problem === null || matchingTargets.some(({ failed }) => failed)) return []
+      if (matchingTargets.length === 0 && !stored.some(({ destination }) => destination === name)) return []
       return [
         {
           about: `destination ${name}`,
@@ -151,7 +151,8 @@ export function openCatalog(
     const unclaimed = backupStore.listCached().filter(({ swarmId }) => swarmId === undefined)
     for (const [name, stored] of Map.groupBy(unclaimed, ({ destination }) => destination)) {
       const claims = claimLegacyBackups(stored, clusters.all())
-      // Reload the destination, because `save` calls this function again and may have already updated `legacyOwners`.
+      // Read the destination again. Saving a destination triggers a nested call of this function, which may
+      // already have updated `legacyOwners`.
       const saved =
         claims.length === 0 ? undefined : destinationStore.list().find((each) => each.name === name)
       const owners = saved?.legacyOwners ?? []
@@ -187,11 +188,11 @@ export function openCatalog(
     background,
     /** Cleans up after operations that were interrupted when a previous process exited. */
     cutOff: (interrupted: ReadonlyArray<{ readonly operation: Operation }>) => {
-      const own = interrupted.filter(
+      const backupOperations = interrupted.filter(
         ({ operation }) =>
           operation.action.kind.startsWith('backup.') || operation.action.kind === 'cluster.rebuild',
       )
-      const ids = new Set(own.map(({ operation }) => operation.connectionId))
+      const ids = new Set(backupOperations.map(({ operation }) => operation.connectionId))
       if (ids.size > 0) disposers.push(cleanUpInterrupted(ids, { clusters, tools, log: deps.log }))
     },
     close: () => {

@@ -14,7 +14,7 @@ interface CleanupDeps {
   readonly log: Log
 }
 
-/** Deleting a partly loaded backup from a share can take a long time. */
+/** The timeout is long, because deleting partly restored data from a network share can be slow. */
 const TIMEOUT_MS = 30 * 60_000
 
 /**

@@ -35,7 +35,7 @@ export async function* inspectZstdStream(
     'data',
     onPlain,
   )
-  // zlib never calls back for a write that fails.
+  // Race each write against the `error` event, because zlib does not call the callback of a failed write.
   const unlessFailed = raceAgainst(new Promise<never>((_, reject) => unpacker.on('error', reject)))
   try {
     let written: Promise<unknown> = Promise.resolve()

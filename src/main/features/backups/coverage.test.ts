@@ -23,7 +23,7 @@ const backup = (kind: 'volume' | 'postgres', name: string, createdAt: string) =>
   createdAt,
 })
 
-test('dates a service by its least recently backed-up data, and lists services without a backup in one finding', () => {
+test('reports the oldest of a service’s latest backups, and lists services without a backup in one warning', () => {
   const services = byId([
     postgres('db', 'pg'),
     postgres('archiving', 'pg2', 'wal'),

@@ -1,5 +1,5 @@
-// Determines which services have a backup of their local volumes. The result is added to the cluster state.
-// It is used for health findings and to predict the impact of a node failure.
+// Determines which services have a backup of their local volumes, and adds the result to the cluster state.
+// Health warnings and the predicted impact of a node failure are based on this result.
 import { isUsable } from '../../../shared/model/backup.ts'
 import type { NewestBackup } from '../../../shared/model/backupOverview.ts'
 import type { ClusterState, ServiceBackups } from '../../core/state/clusterState.ts'
@@ -28,8 +28,10 @@ export function findDataNodes(
 }
 
 /**
- * Volumes with the same name hold different data on each node, so each node needs its own backup. If a service's
- * nodes are unknown, a backup from any node counts.
+ * Returns the time of each service's least recent volume backup, or null if a volume has no backup.
+ *
+ * Volumes with the same name hold different data on each node, so each node needs its own backup. If a
+ * service's nodes are unknown, a backup from any node counts.
  */
 export function computeCoverage(
   { services, nodes }: Pick<ClusterState, 'services' | 'nodes'>,
@@ -67,7 +69,7 @@ export function computeCoverage(
   return found
 }
 
-/** One entry per volume or database. Backups that are damaged or failed their test do not count. */
+/** Returns the newest backup of each volume or database. Ignores backups that are damaged or failed a test. */
 export function findNewestBackups(
   backups: ReturnType<BackupStore['listCached']>,
   swarm: Swarm,

@@ -1,4 +1,4 @@
-// Creating backups on a real swarm: pausing and stopping services, transferring data, and pruning old backups.
+// Tests backups on a real swarm: pausing and stopping services, transferring data, and pruning old backups.
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -59,7 +59,7 @@ describe.skipIf(!hasLab)('making backups, on the lab', () => {
   const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-create-'))
   let lab: LabApp
   beforeAll(async () => {
-    // A volume is read through a container, which needs an image.
+    // Pull an image, because Swarmdeck needs one for the helper container that reads a volume.
     dockerOn(2, 'pull', '--quiet', IMAGE)
     lab = await labApp()
     const place = { kind: 'folder', path: folder } as const
@@ -116,7 +116,7 @@ describe.skipIf(!hasLab)('making backups, on the lab', () => {
     await eventually(() =>
       expect([runningNodes('writer'), runningNodes('agent')]).toEqual([['node2'], ['node2']]),
     )
-    // Reactivate the idle nodes, which Swarm would prefer when it restarts the writer.
+    // Reactivate the idle nodes. Swarm would move the restarted service there if the backup did not prevent it.
     setOthers('active')
     const agent = dockerOn(2, 'ps', '--quiet', '--filter', 'name=agent.')
     const action = backupOf('notes', { meanwhile: 'stop' })
@@ -181,7 +181,7 @@ describe.skipIf(!hasLab)('making backups, on the lab', () => {
     }
     const zstd = await backUp()
     hide('zstd')
-    // gzip is used only on a slow connection.
+    // Limit the bandwidth, because gzip is used only on a slow connection.
     onNode(2, 'tc qdisc add dev eth0 root tbf rate 100mbit burst 128kb latency 50ms')
     onTestFinished(() => void onNode(2, 'tc qdisc del dev eth0 root'))
     const gzip = await backUp()

@@ -167,18 +167,19 @@ export function checkNotEmpty(plan: BackupPlan): void {
       : ': no volume is in use, and no supported database is running.'
   throw new AppError('input.invalid', `There is nothing to back up${reason}`, {
     field: 'sources',
-    hint: 'Services without data are saved only to a destination with a passphrase.',
+    hint: 'To back up services that have no data, choose a destination with a passphrase.',
   })
 }
 
-/** Starts over if the connection broke in the middle, because a partial backup is useless. */
+/** Backs up one item. If the connection breaks during the transfer, retries from the beginning. */
 async function* backUp(
   item: ReadableItem,
   context: BackupContext,
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress, StoredBackup> {
   let hasStarted = false
-  // The byte count cannot show whether the backup has started, because the node's compressor buffers its output.
+  // A dump reports its start through this callback. The byte count can stay at 0 for a while, because the
+  // compressor on the node buffers its output.
   const onStart = (): void => void (hasStarted = true)
   for (let attempt = 1; ; attempt += 1) {
     const dump = { timeoutMs: attempt === 1 ? 0 : TASK_RESTART_TIMEOUT_MS, onStart }

@@ -25,13 +25,13 @@ export interface DatabaseContainer {
 
 export interface InspectedServer extends DataLayout {
   /**
-   * The mount that contains the data folder. Its `volume` field is empty if it is not a volume mount. The
-   * whole value is undefined if Docker lists no mounts.
+   * The mount that contains the data folder, or null if no mount contains it. Undefined if Docker's response has
+   * no list of mounts. `volume` is empty if the mount is not a volume.
    */
   readonly dataMount: { readonly volume: string; readonly target: string } | null | undefined
   readonly args: readonly string[]
   readonly hasRedisConfigFile: boolean
-  /** Variables for the scripts of `databaseTools`. They may hold a password. */
+  /** Environment variables for the scripts in `databaseTools`. They may contain a password. */
   readonly clientEnv: readonly string[]
 }
 
@@ -102,8 +102,9 @@ function redisPassword(command: readonly string[], args: readonly string[]): str
 /**
  * Checks that Redis loads its data from the paths that a restore writes to. A config file can change these
  * paths, and Redis would then start empty. Does nothing for other databases.
- * Errors: `engine.conflict` if the paths differ, `host.commandFailed` if the settings cannot be read.
- * @param isLoading if true, append-only mode must also be off, because that mode makes Redis ignore the dump
+ *
+ * Throws `engine.conflict` if the paths differ, or `host.commandFailed` if the settings cannot be read.
+ * @param isLoading if true, also checks that append-only mode is off, because Redis ignores a dump in that mode
  */
 export async function checkDataFiles(
   engine: Engine,

@@ -138,7 +138,10 @@ export function databaseError(
   )
 }
 
-/** Uses `operation.failed` for node problems, because `host.commandFailed` would mark the backup itself as bad. */
+/**
+ * Creates the error for a dump that could not be loaded. A problem with the node gets the code
+ * `operation.failed`, because `host.commandFailed` would mark the backup itself as unrestorable.
+ */
 export function loadError(summary: string, failure: ToolFailure, fallbackHint: string): AppError {
   const error = databaseError(summary, failure, fallbackHint)
   const { message, hint } = error

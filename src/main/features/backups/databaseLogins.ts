@@ -57,17 +57,17 @@ export async function setMongoPassword(
 }
 
 const LOGIN_SCRIPTS: Readonly<Record<DatabaseKind, string>> = {
-  // PostgreSQL skips the password check on 127.0.0.1.
+  // Connect through the hostname, because PostgreSQL skips the password check on 127.0.0.1.
   postgres: `PGPASSWORD=$(cat "$LOGIN_FILE") psql -wh "$(hostname)" -U "$LOGIN_USER" -d template1 -c 'SELECT 1'`,
   mysql: `MYSQL_PWD=$(cat "$LOGIN_FILE") "$(command -v mariadb || command -v mysql)" -u"$LOGIN_USER" -e 'DO 1'`,
   mongodb:
     `printf "password: '%s'\\n" "$(sed "s/'/''/g" "$LOGIN_FILE")" | mongodump --config /dev/stdin --username "$LOGIN_USER" ` +
     '--port "${SWARMDECK_PORT:-27017}" --authenticationDatabase admin --db admin --collection none --archive=/dev/null',
-  // Redis does not store its password with its data.
+  // There is nothing to check for Redis. Its dumps contain no password, so a restore cannot change it.
   redis: 'true',
 }
 
-/** Logs in with the password that the container has in `file`. */
+/** Tests a login to the database. `file` is the path of the password file inside the container. */
 export async function acceptsLogin(
   engine: Engine,
   server: Omit<DatabaseContainer, 'name'>,

@@ -5,9 +5,9 @@ import { randomBytes } from 'node:crypto'
 import type { DatabaseKind } from './databaseImages.ts'
 
 export interface DatabaseTools {
-  /** Writes the dump to stdout uncompressed, because a pipe to a compressor would hide a failure. */
+  /** A script that writes the dump to stdout. It does not compress, because a pipe would hide the exit code. */
   readonly dump: string
-  /** Stops the dump identified by the `SWARMDECK_DUMP` variable, and releases its database locks. */
+  /** A script that stops the dump identified by the `SWARMDECK_DUMP` variable, which releases its locks. */
   readonly stop: string
   /**
    * A dump is stopped if it produces no output for this long. It may be waiting for a lock, and only the
@@ -32,11 +32,14 @@ export interface DatabaseTools {
   readonly inheritedOptions: readonly string[]
   /** The command-line option that sets the data folder. */
   readonly folderOption: string | null
-  /** A script that succeeds once the database is ready. During initialization, the server accepts no TCP connections. */
+  /**
+   * A script that succeeds once the database is ready. It connects over TCP, because the server accepts no TCP
+   * connections while it initializes.
+   */
   readonly ready: string
   /** True if the server loads the dump from a file at startup. Otherwise the dump is piped to the `load` script. */
   readonly loadsFile: boolean
-  /** Loads a dump from stdin and prints a summary of the server's contents. */
+  /** A script that loads a dump from stdin and prints a summary, such as the number of tables. */
   readonly load: string
 }
 
@@ -123,12 +126,12 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
       'export PGAPPNAME="$SWARMDECK_DUMP"',
       `exec pg_dumpall -U "$user" --lock-wait-timeout=${LOCK_TIMEOUT_MS}`,
     ),
-    // Stop the dump through SQL instead of killing it. PostgreSQL runs as PID 1, and it restarts all sessions if
-    // it reaps a killed process.
+    // Stop the dump through SQL instead of killing it. PostgreSQL runs as PID 1, so it adopts orphaned processes.
+    // It mistakes a killed process for a crash of its own, and then drops all sessions.
     stop: buildScript(
       ...postgresLogin,
       `end() { psql -U "$user" -d template1 -qXc "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = '$SWARMDECK_DUMP'"; }`,
-      // Run twice, because pg_dumpall briefly disconnects between databases.
+      // Try twice. pg_dumpall briefly disconnects between databases, so the first attempt may find no session.
       'end; sleep 1; end',
     ),
     stallTimeoutMs: 30 * MINUTE_MS,
@@ -153,7 +156,7 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
       String.raw`printf '%s\n' "$names" | {`,
       '  databases=0 tables=0',
       '  while IFS= read -r name; do',
-      // With -d, a name that contains "=" would be read as a connection string.
+      // Use PGDATABASE instead of -d, which would treat a name that contains "=" as a connection string.
       `    here=$(export PGDATABASE="$name"; ask -c "SELECT count(*) FROM pg_tables WHERE schemaname NOT IN ('pg_catalog', 'information_schema')") || exit`,
       '    [ "$name$here" = postgres0 ] || databases=$((databases + 1)) tables=$((tables + here))',
       '  done',
@@ -255,7 +258,8 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
     ready: 'redis-cli ping | grep -q PONG',
     loadsFile: true,
     load: [
-      // With `appendonly yes`, Redis loads only the append-only file, and starts empty if it is missing.
+      // Also write an append-only file. A service with `appendonly yes` loads only that file, and would otherwise
+      // start empty.
       'redis-cli config set appendonly yes >/dev/null || exit',
       'while redis-cli info persistence | grep -Eq "aof_rewrite_(in_progress|scheduled):1"; do sleep 0.2; done',
       'redis-cli info persistence | grep -q aof_last_bgrewrite_status:ok || { echo "the append-only file could not be written" >&2; exit 1; }',

@@ -79,19 +79,24 @@ async function resolveOrigin(
   return { mark: { of, branch: found.branch, pullRequest, isFork }, ref: isFork ? found.ref : found.branch }
 }
 
-/** A rebuilt preview keeps the databases that were attached to it. */
+/** Adds the variables, secrets and networks of the attached databases, so that a rebuilt preview keeps them. */
 const withDatabases = (
   base: Environment,
   current: Environment,
-  own: ReturnType<typeof getDatabaseResources>,
+  databaseResources: ReturnType<typeof getDatabaseResources>,
 ): Environment => ({
   ...base,
   env: {
     ...base.env,
-    ...Object.fromEntries(Object.entries(current.env).filter(([name]) => own.variables.includes(name))),
+    ...Object.fromEntries(
+      Object.entries(current.env).filter(([name]) => databaseResources.variables.includes(name)),
+    ),
   },
-  secrets: [...base.secrets, ...current.secrets.filter((name) => own.secrets.includes(name))],
-  networks: [...base.networks, ...current.networks.filter((name) => own.networks.includes(name))],
+  secrets: [...base.secrets, ...current.secrets.filter((name) => databaseResources.secrets.includes(name))],
+  networks: [
+    ...base.networks,
+    ...current.networks.filter((name) => databaseResources.networks.includes(name)),
+  ],
 })
 
 async function planPreview(
@@ -122,8 +127,8 @@ async function planPreview(
     throw new AppError('engine.conflict', `${names.name} is currently being deployed or removed.`, {
       hint: 'Wait for that operation to finish.',
     })
-  const own = environmentOf(spec, state)
-  const base = inheritEnvironment(own, readPreviewSettings(labels), { ...mark, ...names })
+  const appEnvironment = environmentOf(spec, state)
+  const base = inheritEnvironment(appEnvironment, readPreviewSettings(labels), { ...mark, ...names })
   const environment =
     existing === undefined
       ? base
@@ -132,7 +137,7 @@ async function planPreview(
           environmentOf((await readService(engine, existing.id, signal)).Spec, state),
           getDatabaseResources(existing.name, services),
         )
-  const shares = getSharedResources(own, environment, mark.isFork ? [] : record.buildSecrets)
+  const shares = getSharedResources(appEnvironment, environment, mark.isFork ? [] : record.buildSecrets)
   const source = { ...record.source, ref: origin.ref }
   return {
     ...names,
@@ -147,7 +152,7 @@ async function planPreview(
   }
 }
 
-/** The dialog refreshes every few seconds, so it uses cached responses. */
+/** The dialog refreshes every few seconds, so it reuses responses from the Git server for this long. */
 const DIALOG_CACHE_MS = 60_000
 
 /** Describes what `createPreview` will do. Throws any error that can be detected without cloning. */
@@ -186,7 +191,7 @@ export async function previewCreatePreview(
           ? 'The preview’s volumes keep their data. Settings changed directly on the preview are overwritten.'
           : domain === ''
             ? ''
-            : `The domain must point to Traefik, for example with a DNS record for *.${address.domains[0]}.${address.user === '' ? '' : ` The preview asks for the password of ${address.user}.`}`,
+            : `The domain must point to Traefik, for example with a DNS record for *.${address.domains[0]}.${address.user === '' ? '' : ` Visitors must sign in as ${address.user}, with the same password as for the app.`}`,
       ),
       ...describeSharedResources(
         action.app,

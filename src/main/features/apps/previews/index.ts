@@ -79,7 +79,7 @@ export function createPreviews({ clusters }: Core, { git, contexts, store, run, 
         if (readOnly || !isLive(clusters.snapshot(id))) return []
         const services = () => {
           const state = clusters.snapshot(id)
-          // Without a live snapshot, every app would appear to have been removed.
+          // Report no services after a disconnect, so that previews are never removed based on outdated state.
           return isLive(state) ? [...state.services.values()] : []
         }
         return reconciler.followed({ id, services, ...tools(id), run: (action) => run(id, action) })

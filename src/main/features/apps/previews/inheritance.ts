@@ -18,7 +18,7 @@ import type { RawSpec } from '../../../core/state/read/rawService.ts'
 import { labelsOf, variablesOf } from '../appSpec.ts'
 import { withoutRoute } from '../../../core/proxy/proxy.ts'
 
-/** Field names match `app.deploy`. */
+/** The runtime settings of an app. Except for `data`, the fields are named as in the `app.deploy` action. */
 export interface Environment {
   readonly env: Record<string, string>
   /** Names of the variables that point to a database. */
@@ -53,7 +53,7 @@ export function environmentOf(
   const labels = labelsOf(spec)
   const record = readAppRecord(labels)
   const names = new Map([...networks.values()].map(({ id, name }) => [id, name]))
-  // The generated PORT is not inherited, because every app gets its own.
+  // Swarmdeck sets the PORT variable for every app, so PORT is inherited only if the user changed its value.
   const isUserDefined = ([name, value]: [string, string]): boolean =>
     name !== 'PORT' || value !== String(record?.port)
   const env = Object.fromEntries(Object.entries(variablesOf(spec)).filter(isUserDefined))
@@ -120,7 +120,10 @@ export function inheritedLabels(
   }
 }
 
-/** @param buildSecrets names of the parent app's build secrets that the preview uses */
+/**
+ * Compares a preview with its parent app, and lists the resources that the preview shares or lacks.
+ * @param buildSecrets names of the parent app's build secrets that the preview uses
+ */
 export function getSharedResources(
   app: Environment,
   preview: Environment,
@@ -179,7 +182,12 @@ export function describeSharedResources(
       describeNames('variable', data),
       `A preview can change the data of ${app}.`,
     ),
-    ...toConsequences('warn', 'Shares', accessGrants, `With these, a preview has the same access as ${app}.`),
+    ...toConsequences(
+      'warn',
+      'Shares',
+      accessGrants,
+      `These secrets or networks give a preview the same access as ${app}.`,
+    ),
     ...toConsequences('ok', 'Shares', [
       ...describeNames('variable', otherVariables),
       ...describeNames('build secret', shares.buildSecrets),
@@ -191,7 +199,7 @@ export function describeSharedResources(
           consequence(
             'ok',
             `Shares no variable, secret or network with ${app}.`,
-            'If the app and the preview have domains, both are on Traefik’s network.',
+            'If the app and the preview both have a domain, they can still reach each other on Traefik’s network.',
           ),
         ]
       : shared),

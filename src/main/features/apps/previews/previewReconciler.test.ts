@@ -80,7 +80,7 @@ beforeEach(() => {
 })
 afterEach(() => rmSync(folder, { recursive: true }))
 
-/** @returns the actions run by one poll */
+/** Polls the repository once and returns the actions that the reconciler ran. */
 async function reconcile(): Promise<Action[]> {
   const ran: Action[] = []
   const listRequests = async (): Promise<PullRequest[]> =>
@@ -166,7 +166,7 @@ it('previews open pull requests except forks, and removes a preview only once th
   expect(await reconcile()).toMatchObject([{ kind: 'app.remove', because: 'pull request #1 is closed' }])
 })
 
-it('removes previews whose app was removed by other means', async () => {
+it('removes previews whose app was removed outside Swarmdeck', async () => {
   services = [preview('a')]
   expect(await reconcile()).toMatchObject([{ kind: 'app.remove', app: 'shop-preview-a' }])
 })

@@ -62,10 +62,16 @@ export class PreviewReconciler {
     string,
     { readonly commit: string; readonly at: number; readonly why: string }
   >()
-  /** The last preview started for each app. A preview has no service until it is built, so it is tracked here. */
+  /**
+   * The name of the preview that each app started building most recently. A preview has no service until its
+   * build finishes, so the service list cannot show that a build is in progress.
+   */
   readonly #lastStarted = new Map<string, string>()
 
-  /** Remembers webhooks that arrive while the app is being deployed, for example after a merge. */
+  /**
+   * The apps that received a webhook while they were being deployed, for example after a merge. The next poll
+   * of such an app bypasses the pull request cache.
+   */
   readonly #pushed = new Set<string>()
 
   constructor(store: Pick<AppStore, 'builds' | 'forget'>) {
@@ -76,7 +82,7 @@ export class PreviewReconciler {
     return this.#reports.get(`${connectionId} ${app}`) ?? { problems: [], missing: [] }
   }
 
-  /** Returns one entry per app that has previews or creates them automatically. */
+  /** Returns a polling job for each app that has previews or creates them automatically. */
   followed(cluster: PreviewCluster): FollowedBranch[] {
     const urls = new Map<string, string>()
     for (const { name, labels } of cluster.services()) {
@@ -96,7 +102,7 @@ export class PreviewReconciler {
     }))
   }
 
-  /** @param isPushed whether a webhook reported a change */
+  /** @param isPushed whether a webhook triggered this call. If so, cached pull requests are not used. */
   async reconcile(
     cluster: PreviewCluster,
     app: string,
@@ -225,7 +231,7 @@ export class PreviewReconciler {
     return missing
   }
 
-  /** Returns the earlier failure that prevents retrying this commit, or null. */
+  /** If the commit failed earlier and should not be retried now, returns the error message. Otherwise null. */
   #failureOf(connectionId: string, name: string, commit: string): string | null {
     const rejection = this.#rejected.get(`${connectionId} ${name}`)
     if (rejection?.commit === commit && Date.now() - rejection.at < RETRY_DELAY_MS) return rejection.why

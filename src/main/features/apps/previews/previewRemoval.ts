@@ -1,5 +1,5 @@
-// Provides the extra steps for removing a preview. They delete its volumes and prevent it from being
-// recreated until the next commit.
+// Removing a preview takes two more steps than removing a regular app: deleting the preview's volumes, and
+// preventing the preview from being recreated until the next commit.
 import {
   dismissedLabel,
   matchesAnyPattern,
@@ -15,7 +15,7 @@ import type { RawService, RawSpec } from '../../../core/state/read/rawService.ts
 import { changeService } from '../../services/index.ts'
 import { labelsOf } from '../appSpec.ts'
 
-/** The volumes created for a preview, on every node where it ran. Empty for a regular app. */
+/** Lists a preview's volumes on every node where the preview ran. Returns an empty list for a regular app. */
 export function findPreviewVolumes(
   { id, name: preview, labels, data }: Service,
   { nodes, tasks }: Pick<ClusterState, 'nodes' | 'tasks'>,

@@ -17,7 +17,7 @@ async function read(path: string, body: unknown, login: string | null = 'ada:tok
   return listOpenPullRequests(url, { env: {}, gitLogin: () => login }, new AbortController().signal)
 }
 
-it('uses the fetch of the host, which knows the system proxy and certificates', async () => {
+it('uses the injected fetch function, which supports the system proxy and certificates', async () => {
   const git = { env: {}, fetch: async () => Response.json([]) }
   expect(
     await listOpenPullRequests('http://127.0.0.1:1/shop/web.git', git, new AbortController().signal),

@@ -1,4 +1,5 @@
-// Reads pull requests from the GitHub, GitLab or Gitea API. Git alone cannot tell which are open or from forks.
+// Reads pull requests from the GitHub, GitLab or Gitea API. Git itself does not know which pull requests are
+// open or come from a fork.
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { PullRequest } from '../../../../shared/model/appPreview.ts'
@@ -6,7 +7,7 @@ import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
 import type { GitDeps } from '../../../core/git/cloneGit.ts'
 import { parseRepositoryUrl, redactUrl } from '../../../core/git/gitAddress.ts'
 
-/** Rendered as a link, so only HTTP and HTTPS URLs are allowed. */
+/** The UI shows a pull request's URL as a link, so only HTTP and HTTPS URLs are allowed. */
 const link = z
   .string()
   .regex(/^https?:\/\//i)
@@ -80,7 +81,10 @@ interface Api {
   readonly authorization: string | null
 }
 
-/** The APIs to try for a repository. Credentials are sent only to the repository's own server. */
+/**
+ * Lists the APIs to try, because the URL of a self-hosted server does not reveal which product it runs.
+ * Credentials are sent only to the repository's own server.
+ */
 function getCandidateApis(url: string, { gitLogin }: GitDeps): Api[] {
   const { origin, path, login: urlCredentials } = parseRepositoryUrl(url)
   if (origin === null) return []
@@ -143,7 +147,7 @@ async function requestApi<T>(
           `the rate limit of ${origin} is used up until ${time} UTC`,
           authorization === null
             ? 'Save credentials for this server. Requests with a token have a higher limit.'
-            : 'Swarmdeck will retry after that.',
+            : 'Swarmdeck will retry when the rate limit resets.',
         )
       }
       throwIfLimited()

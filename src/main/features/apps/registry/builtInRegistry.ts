@@ -25,11 +25,14 @@ export function findPushBlocker(
 ): string | null {
   if (store.running === 0) return 'The swarm’s registry is not running.'
   return builder.availability === 'drain'
-    ? `${builder.hostname} is drained, so it has no relay to the swarm’s registry.`
+    ? `${builder.hostname} is drained, so it cannot reach the swarm’s registry.`
     : null
 }
 
-/** The registry for an app that specifies none. Empty means that the image is copied to the nodes. */
+/**
+ * Returns the registry to use for an app that does not specify one. An empty string means that the image is
+ * copied directly to the nodes.
+ */
 export function getDefaultRegistry(services: Iterable<Service>, builder: SwarmNode): string {
   const store = findRegistryStore(services)
   return store === undefined || findPushBlocker(store, builder) !== null ? '' : swarmRegistry
@@ -59,10 +62,13 @@ export async function readRegistryAuth(tools: Tools, signal: AbortSignal): Promi
 }
 
 /**
- * Arguments: the app name, then the digests to keep. Edits the storage directly, because the registry API does not list
- * untagged manifests. Also keeps manifests referenced by a kept index, and anything newer than the newest kept
- * version, which may belong to a deploy in progress. The registry is paused during garbage collection so that no
- * push lands between marking and deleting layers.
+ * Deletes an app's old manifests. The arguments are the app name, followed by the digests to keep.
+ *
+ * The script edits the registry's files directly, because the registry API does not list untagged manifests.
+ * It also keeps manifests that a retained image index refers to. Manifests that are newer than every retained
+ * version are kept too, because they may belong to a deploy in progress.
+ *
+ * The registry is paused during garbage collection. Otherwise, the layers of a concurrent push could be deleted.
  */
 const PRUNE_SCRIPT = `set -e
 root=${storeFolder}/docker/registry/v2

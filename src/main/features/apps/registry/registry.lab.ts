@@ -38,7 +38,7 @@ function installImages(node: number): void {
   make('nginx', 'nginx', relayImage, '["nginx"]')
 }
 
-/** Other tests expect exactly three hosts. */
+/** Removes the extra node that this file adds, because other tests expect exactly three nodes. */
 function removeNode4(): void {
   const folder = join(labFolder, 'node4')
   if (!existsSync(folder)) return
@@ -106,7 +106,7 @@ describe.skipIf(!hasLab)('the built-in registry, on the lab', { timeout: 900_000
     await lab.close()
 
     labScript('add', 'node4')
-    // The lab disables docker-proxy. Use Docker's defaults on this node.
+    // The test swarm normally runs without docker-proxy. Enable it on this node to cover Docker's default too.
     const restoreDefaults = `sed -i 's/"userland-proxy": false, //' /etc/docker/daemon.json; service docker restart
       until docker info; do sleep 1; done`
     labInput(restoreDefaults, 'exec', 'node4', 'timeout', '120', 'sh')

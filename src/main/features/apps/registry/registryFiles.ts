@@ -21,7 +21,7 @@ export const storeFolder = '/var/lib/registry'
 const compose = (node: string): string => `services:
   store:
     image: ${storeImage}
-    # The registry is paused while unused layers are deleted, which process 1 cannot be.
+    # Swarmdeck pauses the registry while it deletes unused layers. PID 1 cannot be paused, so run an init process.
     init: true
     entrypoint: ['registry', 'serve', '${storeConfig}']
     environment:
@@ -36,7 +36,7 @@ const compose = (node: string): string => `services:
     deploy:
       endpoint_mode: dnsrr
       labels:
-        # Each image can be built again from its commit.
+        # No backup is needed, because each image can be rebuilt from its commit.
         swarmdeck.backup: 'false'
       placement:
         constraints: [${JSON.stringify(`node.hostname == ${node}`.replaceAll('$', '$$$$'))}]
@@ -47,7 +47,7 @@ const compose = (node: string): string => `services:
     configs:
       - source: relay
         target: /relay.sh
-    # Any Swarmdeck that manages this swarm reads the login from here.
+    # Swarmdeck reads the registry password from a container that mounts this secret.
     secrets: [password]
     ports:
       - target: 5000
@@ -75,7 +75,7 @@ volumes:
   images: {}
 `
 
-// No cache is configured, because it would keep listing deleted layers.
+// The registry runs without a cache, because a cache would report deleted layers as still present.
 const store = `version: 0.1
 log:
   level: warn

@@ -45,7 +45,7 @@ export const setUpRegistry = defineAction<'app.registry', AppTools>({
       consequences: [
         consequence(
           'busy',
-          `The registry starts on ${action.node}, and a small relay starts on every node.`,
+          `The registry starts on ${action.node}. Every node runs a small relay that forwards requests to it.`,
           `Nodes pull ${storeImage} and ${relayImage} from Docker Hub. Their Docker settings are not changed.`,
         ),
         consequence(

@@ -1,5 +1,5 @@
-// Site checks request URLs that come from service labels. This module blocks such requests to addresses that
-// belong to the computer that runs the check.
+// Site checks request URLs that come from service labels. This module blocks loopback, link-local and cloud
+// metadata addresses, so that a label cannot make Swarmdeck access them.
 import { BlockList, isIP } from 'node:net'
 
 const familyOf = (address: string) => (isIP(address) === 6 ? 'ipv6' : 'ipv4')

@@ -18,8 +18,8 @@ export interface Site {
   /** Where the URL comes from. Omitted for an app's published port. */
   readonly source?: 'route' | 'label' | undefined
   /**
-   * An address at which the site has responded correctly before. It may belong to a load balancer or CDN in
-   * front of the swarm.
+   * An IP address at which the site has responded correctly before. The address may belong to a load balancer
+   * or CDN in front of the swarm.
    */
   readonly workingAddress?: string | null
   /** Whether at least one task is running. */
@@ -36,7 +36,7 @@ export interface Site {
   } | null
 }
 
-/** Results of follow-up checks. Null means not checked or unknown. */
+/** Extra information that is collected to explain a failed probe. A field is null if its value is unknown. */
 export interface Diagnostics {
   /** Whether the domain served the same certificate as this swarm's Traefik. */
   readonly matchesOurCertificate: boolean | null
@@ -193,7 +193,8 @@ export function diagnoseSite(
   }
 
   const { code, certificate: servedCertificate, isPlain404 } = probe
-  // The domain may point to a router or load balancer, so compare certificates to see if it reaches this swarm.
+  // An unknown address may be a router or load balancer in front of this swarm. If so, the domain serves the
+  // same certificate as this swarm's Traefik.
   const isOtherServer =
     isOtherAddress &&
     (diagnostics.matchesOurCertificate === false ||

@@ -1,4 +1,5 @@
-// Fails a deploy that turns a working site into server errors.
+// Checks websites before and after a deploy. The deploy fails if a site that worked before now responds with
+// server errors.
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 import { formatList } from '../../../core/actions/consequence.ts'
@@ -15,24 +16,30 @@ const ERROR_GRACE_MS = 30_000
 const STARTUP_GRACE_MS = 120_000
 const ERRORS_TO_CONFIRM = 3
 
-/** Returns the names of the services that it rolled back. */
+/** Rolls back the deploy and returns the names of the affected services. */
 export type RollBack = (signal: AbortSignal) => Promise<string[]>
 
 export interface DeployGuardDeps {
   /** The current sites of the deployed services. */
   readonly sites: () => readonly ListedSite[]
-  /** Returns null if the site did not respond. */
+  /** Returns the HTTP status code, or null if the site did not respond. */
   readonly readStatus: (site: ListedSite, signal: AbortSignal) => Promise<number | null>
   /** Called if the deploy broke the site and was not rolled back. */
   readonly onLeftBroken?: (site: ListedSite) => void
-  /** Called before the deploy. Null for a manual deploy. */
+  /**
+   * Records the service specs before the deploy, and returns a function that restores them. Null for a manual
+   * deploy, which is never rolled back automatically.
+   */
   readonly prepareRollback: (() => Promise<RollBack>) | null
 }
 
 const isOk = (code: number | null): boolean => code !== null && code < 500
 const isServerError = (code: number | null): code is number => code !== null && code >= 500
 
-/** Call before the deploy changes anything. Returns undefined if no site works. */
+/**
+ * Finds the sites that work now, and returns a function that checks them again after the deploy. Call this
+ * before the deploy changes anything. Returns undefined if no site works.
+ */
 export async function guardDeploy(
   deps: DeployGuardDeps,
   signal: AbortSignal,
@@ -96,7 +103,7 @@ async function waitForSite(
     const code = await deps.readStatus(site, signal)
     successes = isOk(code) ? successes + 1 : 0
     errors = isServerError(code) ? errors + 1 : 0
-    // The first response may still come from an old task.
+    // Require two successes in a row, because the first response may still come from an old task.
     if (successes === 2) return code
     const elapsedMs = Date.now() - startedAt
     const isStarting = code !== null && code >= 502 && code <= 504

@@ -54,8 +54,8 @@ export function createSites(core: Core, getTools: GetTools) {
           checkSite(site, stateOf(id), createCheckTools(core, id), signal, history),
         isReachable: async (signal) => {
           if (deps.isOnline?.() === false && !clusters.connection(id).demo) return false
-          // Send a new request to test the connection, because the cached connection state reports a network failure
-          // late.
+          // Test the connection with a real request, because the cached connection state takes a while to reflect a
+          // network failure.
           const request = { method: 'GET', path: '/version', about: 'the Docker version' } as const
           await engineRequest(await clusters.engine(id, signal), request, signal)
           return true
@@ -85,7 +85,7 @@ export function createSites(core: Core, getTools: GetTools) {
     signal: AbortSignal,
   ) {
     const { id } = connection
-    // The demo's sites do not depend on the deployed version.
+    // Skip the demo cluster, because its sites are simulated and a deploy cannot break them.
     if (!isEnabled(id) || clusters.connection(id).demo) return undefined
     const { feed } = clusters.get(id)
     const { services: all } = feed.state.synced ? feed.state : await feed.synced(signal)
@@ -140,7 +140,7 @@ export function createSites(core: Core, getTools: GetTools) {
   return {
     handlers,
     guardSites,
-    /** Checks one of an app's addresses now. Errors: `engine.notFound`. */
+    /** Checks one of an app's addresses now. Throws `engine.notFound` if the app has no such address. */
     checkApp: async (
       id: string,
       app: App,

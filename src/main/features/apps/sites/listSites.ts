@@ -23,7 +23,7 @@ export interface ServiceSite extends SiteTarget {
 
 export interface ListedSite extends ServiceSite {
   readonly key: string
-  /** Why the URL is not checked, or null if it is. */
+  /** The reason for not checking the URL. Null if the URL is checked. */
   readonly skipped: string | null
 }
 
@@ -32,8 +32,8 @@ const listProxies = memoize((services: ClusterState['services']) =>
 )
 
 /**
- * Finds the Traefik service that routes to `service`. If there are several, prefers one that shares a
- * network with `service`. The second preference is one that is running.
+ * Finds the Traefik service that routes to `service`. If there are several Traefik services, prefers those
+ * that share a network with `service`, and then the one with the most running tasks.
  */
 export function findProxyOf(service: Service, services: ClusterState['services']): Service | undefined {
   const proxies = listProxies(services)
@@ -41,7 +41,7 @@ export function findProxyOf(service: Service, services: ClusterState['services']
 }
 
 const targetsOf = memoize((service: Service, proxy: Service | undefined) =>
-  // A canary has the same routes as its app.
+  // Skip canaries. A canary has the same URLs as its app, so they would be listed twice.
   mayHaveSites(service) && readCanaryRecord(service.labels) === null ? findSiteTargets(service, proxy) : [],
 )
 

@@ -59,7 +59,7 @@ async function prepare(original: RawSpec) {
   return { service, deploy, engine, rollBack }
 }
 
-test('rolls back the update of an image rule, which does not retry that digest', async () => {
+test('rolls back an automatic image update, and the rule does not deploy that digest again', async () => {
   const { service, deploy, engine, rollBack } = await prepare(specOf('a'))
   const rule = {
     kind: 'service.image',

@@ -14,7 +14,10 @@ import type { RollBack } from './guardDeploy.ts'
 
 const REQUEST_TIMEOUT_MS = 100_000
 
-/** Ignores replicas and placement, which autoscaling and temporary pins change. */
+/**
+ * Returns the parts of a spec that identify the deployed version. Replicas and placement are ignored, because
+ * autoscaling and temporary placement constraints change them without a deploy.
+ */
 const versionOf = ({ Labels, TaskTemplate }: RawSpec) => [Labels, { ...TaskTemplate, Placement: null }]
 const isSameVersion = (a: RawSpec, b: RawSpec): boolean => isDeepStrictEqual(versionOf(a), versionOf(b))
 

@@ -1,4 +1,4 @@
-// Sends one request to a URL. The response body never leaves this file.
+// Sends one request to a URL and reports the status and certificate. The response body is never returned.
 import { lookup } from 'node:dns/promises'
 import { once } from 'node:events'
 import http, { type IncomingMessage } from 'node:http'
@@ -46,7 +46,7 @@ export type ProbeResult =
       readonly responseMs?: number
       /** True for Traefik's "404 page not found" response to an unknown route. Other Go servers send the same text. */
       readonly isPlain404: boolean
-      /** Null over HTTP. */
+      /** Null if the URL uses plain HTTP. */
       readonly certificate: Certificate | null
     }
 
@@ -111,7 +111,8 @@ export async function probeSite(
       path: pathname + search,
       headers: { host, 'user-agent': 'Swarmdeck site check' },
       signal: deadline,
-      // Browsers accept large headers and bare line feeds. Leniency is safe, because the connection is never reused.
+      // Accept large headers and lines that end in LF instead of CRLF, as browsers do. The lenient parser is safe
+      // here, because the connection is never reused.
       insecureHTTPParser: true,
       maxHeaderSize: MAX_HEADER_BYTES,
       createConnection: () => (secure ? tls.connect(tlsOptions) : (tunnel ?? net.connect(target))),
@@ -119,7 +120,7 @@ export async function probeSite(
     isConnected = tunnel !== undefined
     request.on('socket', (socket) => socket.once('connect', () => (isConnected = true)))
     const response = await new Promise<IncomingMessage>((done, fail) => {
-      // A protocol upgrade closes the request without a response or an error.
+      // Treat `close` as a failure too, because a protocol upgrade emits neither `response` nor `error`.
       request.on('response', done).on('error', fail).on('close', fail)
     })
     const responseMs = Math.round(performance.now() - startedAt)

@@ -7,7 +7,7 @@ import type { ProbeResult } from './probeSite.ts'
 import { CHECK_INTERVAL_MS, POLLS_PER_INTERVAL, SiteMonitor } from './siteMonitor.ts'
 
 const { signal } = new AbortController()
-/** Not a node's address, as with a load balancer. */
+/** This address belongs to no node, which simulates a load balancer in front of the swarm. */
 const address = '203.0.113.9'
 const ok = { kind: 'answer', address, code: 200, isPlain404: false, certificate: null } as const
 const unavailable = () => Promise.reject(new Error('unavailable'))
@@ -117,7 +117,7 @@ test('skips excluded and stopped services, and limits the number of checks', () 
   expect([...new Set(checked.map(({ service }) => service.id))].join('')).toBe('0123456789')
 })
 
-test("does not take Traefik's 404 for a recovery after a restart", async () => {
+test("does not mistake Traefik's 404 for a recovery after Swarmdeck restarts", async () => {
   const notFound = { ...ok, code: 404, isPlain404: true }
   const saved = {}
   const first = startMonitor(saved)
@@ -149,7 +149,8 @@ test.each([
   await monitor.poll(sites, signal)
   network.stallMs = stallMs
   setInterval(() => void monitor.poll(sites, signal), CHECK_INTERVAL_MS / POLLS_PER_INTERVAL)
-  // Publishing the result, evaluating the rules and grouping the alerts take the remaining 20 seconds.
+  // An alert is due within 180 seconds. Reserve 20 of them for publishing the result, evaluating the alert
+  // rules and grouping the alerts.
   await vi.advanceTimersByTimeAsync(160_000)
   expect(siteFindings(read())).toHaveLength(count)
 })

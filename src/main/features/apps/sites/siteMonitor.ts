@@ -11,9 +11,15 @@ export const CHECK_INTERVAL_MS = 60_000
 export const POLLS_PER_INTERVAL = 12
 const CHECK_TIMEOUT_MS = 30_000
 const CONCURRENT_CHECKS = 8
-/** A slow check gives up its slot, because many timeouts in a row would delay an alert by minutes. */
+/**
+ * After this long, a running check no longer counts toward `CONCURRENT_CHECKS`. Otherwise, many sites that
+ * time out would block the queue and delay alerts by minutes.
+ */
 const MAX_SLOT_TIME_MS = 1000
-/** These checks are spread over half an interval, so that a restarting task raises no alert. */
+/**
+ * A site is reported as down after this many consecutive failures. The retries take half a check interval, so
+ * a task that restarts quickly raises no alert.
+ */
 const FAILURES_TO_CONFIRM = 3
 
 export interface SiteMonitorDeps {
@@ -24,7 +30,10 @@ export interface SiteMonitorDeps {
    */
   readonly isReachable: (signal: AbortSignal) => Promise<boolean>
   readonly intervalMs: number
-  /** The last working address by site key. Without it, Traefik's 404 would count as a recovery after a restart. */
+  /**
+   * Stores the IP address at which each site last worked. A 404 from Traefik counts as a failure only for a site
+   * that has worked before, so this information must survive a restart of Swarmdeck.
+   */
   readonly workingAddresses: {
     readonly read: () => Record<string, string> | null
     readonly write: (addresses: Record<string, string>) => void
@@ -36,9 +45,9 @@ type Outcome = Omit<MonitoredSite, 'url' | 'serviceId' | 'service' | 'stack' | '
 interface SiteRecord {
   outcome: Outcome
   workingAddress: string | null
-  /** Consecutive failures that `outcome` does not report yet. */
+  /** The number of consecutive failed checks that have not been reported yet. */
   failures: number
-  /** Infinity while a check is running. */
+  /** The time of the next check. Infinity while a check is running. */
   dueAt: number
 }
 
@@ -73,7 +82,10 @@ export class SiteMonitor {
     this.#savedAddresses = addresses
   }
 
-  /** Checks the site on the next poll, and reports a failure immediately because a deploy has already confirmed it. */
+  /**
+   * Called when a deploy has broken the site. The next poll checks the site, and reports a failure without the
+   * usual retries.
+   */
   expectFailure({ key }: ListedSite): void {
     const record = this.#records.get(key)
     if (record === undefined) return

@@ -76,7 +76,7 @@ $create --name traefik --entrypoint /traefik -p mode=host,published=443,target=4
     remove()
   })
 
-  it('checks through SSH behind a bastion, where only the manager knows the names', async () => {
+  it('checks through SSH behind a bastion, where only the manager can resolve the domains', async () => {
     const remote = await connectTestApp(
       () => ({ ...sshTo(1), jump: [sshTo(2)] }),
       () => [1, 2].map((node) => ({ host: addressOfNode(node), port: 22, key: hostKeyOfNode(node) })),
@@ -88,7 +88,7 @@ $create --name traefik --entrypoint /traefik -p mode=host,published=443,target=4
   })
 
   it('raises and resolves one alert each for a 500, an expiring certificate and a stopped proxy', async () => {
-    // A slow first start may have raised an alert.
+    // Wait until no alert is active, because a site that started slowly may have raised one.
     await waitFor(async () =>
       expect((await readAlerts()).filter(({ endedAt }) => endedAt === null)).toEqual([]),
     )

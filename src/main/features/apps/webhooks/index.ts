@@ -28,7 +28,7 @@ interface WebhooksDeps {
 }
 
 const MAX_BODY_MIB = 5
-/** Anyone can send an invalid delivery, so recording them is rate-limited. */
+/** At most one rejected delivery is recorded per interval, because anyone can send invalid requests. */
 const REJECTION_LOG_INTERVAL_MS = 1000
 
 /**

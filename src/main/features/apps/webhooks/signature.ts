@@ -61,7 +61,7 @@ const repositoryName = z.union([
   z.object({ repository: z.object({ full_name: name }) }).transform(({ repository }) => repository.full_name),
 ])
 
-/** The body is JSON, or a form that contains it. */
+/** Returns the JSON text. A form-encoded webhook has the JSON in its `payload` field. */
 function extractPayload(body: Buffer): string {
   const text = body.toString('utf8')
   return text.startsWith('payload=') ? (new URLSearchParams(text).get('payload') ?? '') : text

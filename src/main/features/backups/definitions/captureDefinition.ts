@@ -1,5 +1,5 @@
-// Provides the backup steps that save the cluster definition. They are part of stack backups and full
-// backups.
+// Provides the backup steps that save the cluster definition: the services, networks, secrets and settings
+// that are needed to rebuild a swarm. These steps are part of stack backups and full backups.
 import { AppError } from '../../../../shared/errors.ts'
 import { retentionPolicy } from '../../../../shared/model/backup.ts'
 import type { ClusterDefinition } from '../../../../shared/model/clusterDefinition.ts'
@@ -22,7 +22,10 @@ import { saveImages, type StoreImage } from './saveImages.ts'
 
 type Context = ActionContext<BackupTools>
 
-/** Returns null if the backup saves no definition. Errors: `input.invalid` if an option requires a definition. */
+/**
+ * Decides whether the backup includes a cluster definition, and returns null if it does not. Throws
+ * `input.invalid` if secret values or images are requested for a backup that cannot include a definition.
+ */
 export async function planDefinition(
   action: BackupAction,
   { tools, signal }: Context,
@@ -32,7 +35,7 @@ export async function planDefinition(
     if (action.secretValues !== true && action.images !== true) return null
     throw new AppError(
       'input.invalid',
-      'Secret values and images are saved only in a backup of a stack or of all data, to an encrypted destination.',
+      'Secret values and images are saved only to an encrypted destination. The backup must also cover a whole stack or all data.',
       {
         field: action.secretValues === true ? 'secretValues' : 'images',
       },
@@ -50,13 +53,13 @@ interface Capture {
   readonly action: BackupAction
   readonly plan: BackupPlan
   readonly series: Series
-  /** The paths of the data backups. The steps between `read` and `save` add to it. */
+  /** The manifest paths of the volume and database backups. Each path is added when its backup finishes. */
   readonly written: ReadonlySet<string>
 }
 
 /**
- * Run the `read` step before the data is backed up, because data backups can scale services and pin them to
- * nodes. Run the `save` step after the data is backed up.
+ * Run the `read` step before the data is backed up, because a data backup can temporarily change a service's
+ * replicas and placement constraints. Run the `save` step after the data is backed up.
  */
 export function createDefinitionSteps(capture: Capture, tools: BackupTools) {
   const { action, series } = capture
