@@ -44,7 +44,7 @@ const newest = (name: string) => {
   return { destination, copy: `lab/${name}/${manifest}`, name }
 }
 
-test('resolves a stack to the data it has when the backup runs', async () => {
+test('backs up the data that a stack has at the time of the backup', async () => {
   const { title, consequences } = await demo.preview({
     kind: 'backup.create',
     sources: [],
@@ -76,7 +76,7 @@ test('backs up all data, then tests, restores and removes backups', async () => 
     ['shop_search-index', 'backedUp'],
     ['shop_search-index', 'backedUp'],
   ])
-  // The node failure forecast includes the date of each volume's backup.
+  // The report on what a node failure would affect includes the date of each volume's backup.
   const { connectionId, context } = demo
   const node = { connectionId, node: 'demo-node1' }
   const { findings } = await demo.app.handlers.nodes.failure(node, context)

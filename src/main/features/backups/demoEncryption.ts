@@ -1,8 +1,8 @@
-// Encrypts the demo's backups without a worker thread or slow key derivation, which would delay the Backups
-// page by many seconds. Neither is needed, because the backups are small and the passphrase is public.
+// Encrypts the demo's backups. Real backups use a worker thread and slow key derivation, which would delay
+// the Backups page by many seconds. The demo needs neither: its backups are small and its passphrase is public.
 import { buffer } from 'node:stream/consumers'
 
-/** Too short to be accepted for a real destination. */
+/** Selects the weak demo encryption. Real destinations cannot use this passphrase, because it is too short. */
 export const DEMO_PASSPHRASE = 'demo'
 
 export async function cryptDemoData(

@@ -36,7 +36,7 @@ export function maskError(error: AppError, { name, place: storage }: BackupDesti
   const seeDetails = 'An admin can see the details under Storage ▸ Backups ▸ Destinations, or in the log.'
   // Replace the whole message: SSH errors can contain IP addresses, jump hosts and key files that we cannot predict.
   if (!error.code.startsWith('backup.')) {
-    // Change the code, because `host.commandFailed` would mark the backup itself as bad.
+    // Callers take `host.commandFailed` to mean that the backup is bad, so report a different code.
     const code = error.code === 'host.commandFailed' ? 'backup.destinationRefused' : error.code
     return new AppError(code, `The SSH host of the destination ${name} cannot be used (${error.code}).`, {
       hint: seeDetails,
@@ -59,7 +59,7 @@ export function maskError(error: AppError, { name, place: storage }: BackupDesti
 }
 
 /**
- * Opens storage whose errors are masked.
+ * Opens a destination's storage and wraps it, so that its errors reveal no host, user or bucket names.
  * @param onError receives each error before it is masked
  */
 export async function openMaskedStorage(

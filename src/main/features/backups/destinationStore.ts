@@ -13,7 +13,7 @@ import { storedDocument, withStoreErrors } from '../../core/store/database.ts'
 import { redactTest } from './manifests.ts'
 import { recordedMove, type RecordedMove } from './movedVolumes.ts'
 
-/** A cached manifest. `version` changes whenever its file does. */
+/** A cached backup manifest. `version` changes whenever the manifest file changes. */
 export interface CachedBackup {
   readonly path: string
   readonly version: string
@@ -41,7 +41,7 @@ export interface DestinationStore {
   listBackups(destination: string, folder?: string): CachedBackup[]
   saveBackups(destination: string, backups: readonly CachedBackup[]): void
   removeBackups(destination: string, paths: readonly string[]): void
-  /** Oldest first. */
+  /** Returns the recorded moves of volumes between nodes, oldest first. */
   listMoves(): RecordedMove[]
   addMove(move: RecordedMove): void
   /** Changes whenever another process writes to the database. */

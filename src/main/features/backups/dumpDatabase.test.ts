@@ -18,7 +18,7 @@ function startDump(signal: AbortSignal) {
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
 
-it('stops a dump that stalls, but not one whose reader is slow', async () => {
+it('stops a stalled dump, but does not mistake a slow reader for a stall', async () => {
   const { dump, stop } = startDump(new AbortController().signal)
   await dump.next()
   await vi.advanceTimersByTimeAsync(2 * stallTimeoutMs)

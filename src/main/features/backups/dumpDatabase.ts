@@ -1,4 +1,4 @@
-// Dumps a running database with its own tools, in its own container.
+// Dumps a running database by executing its dump tool, such as `pg_dumpall`, inside the database container.
 import { randomBytes } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -15,8 +15,9 @@ interface DumpOptions extends DatabaseContainer {
 }
 
 /**
- * Throws at the end if the dump is incomplete. Stops the dump process if the caller cancels or stops reading.
- * Errors: `host.commandFailed`, `terminal.noShell`, `link.lost`.
+ * Streams a database dump. Stops the dump process if the caller cancels or stops reading.
+ * Throws `host.commandFailed` if the dump fails, stalls or is incomplete, which can happen after the last
+ * chunk. Also throws `terminal.noShell` or `link.lost`.
  */
 export async function* dumpDatabase(
   engine: Engine,
@@ -56,8 +57,8 @@ export interface DumpProcess {
 }
 
 /**
- * Calls `stop` if the dump process has not exited on its own. Docker would otherwise leave the process
- * running after the client disconnects.
+ * Streams the output of a dump process, and throws if the output stalls. If streaming ends before the process
+ * exits, calls `stop`, because Docker leaves an exec process running after the client disconnects.
  */
 export async function* superviseDump(
   { name, stallTimeoutMs, start, stop }: DumpProcess,

@@ -35,7 +35,7 @@ describe.skipIf(!hasLab)('dumps, on the lab', { timeout: 900_000 }, () => {
     rmSync(folder, { recursive: true })
   })
 
-  /** @param rest flags, the image and its command */
+  /** @param rest more arguments for `docker service create`: flags, then the image and its command */
   async function create(name: string, target: string, ...rest: string[]): Promise<void> {
     service = `dumps-${name}`
     const flags = ['--constraint', 'node.hostname==node2', '--mount', `source=${service},target=${target}`]
@@ -71,7 +71,7 @@ describe.skipIf(!hasLab)('dumps, on the lab', { timeout: 900_000 }, () => {
     into: { kind: 'inPlace' },
   })
 
-  it('restores PostgreSQL with another port, odd names, a setup script and a password on its socket', async () => {
+  it('restores PostgreSQL with a custom port, unusual names, a setup script and a password-protected socket', async () => {
     const image = `${REGISTRY}/setup/postgres:15`
     const dockerfile = `FROM ${REGISTRY}/postgres:15\nRUN echo 'CREATE DATABASE template_extra;' >/docker-entrypoint-initdb.d/extra.sql`
     labScript('exec', 'node2', 'sh', '-c', 'echo "$1" | docker build -q -t "$2" -', 'sh', dockerfile, image)
@@ -138,7 +138,7 @@ describe.skipIf(!hasLab)('dumps, on the lab', { timeout: 900_000 }, () => {
     await eventually(() => expect(inTask(...mariadb, 'SELECT @@skip_networking')).toBe('0'))
   }
 
-  it('restores MariaDB with a row of 30 MB, another port and another data folder', async () => {
+  it('restores MariaDB with a 30 MB row, a custom port and a custom data folder', async () => {
     await createMariadb('large', '/db', '--datadir=/db', '--port=3399', '--max-allowed-packet=64M')
     inTask(
       ...mariadb,
@@ -175,7 +175,7 @@ describe.skipIf(!hasLab)('dumps, on the lab', { timeout: 900_000 }, () => {
     expect(inTask('ls', '/dev/shm')).toBe('')
   })
 
-  it('restores Redis with another port, other file names and more databases', async () => {
+  it('restores Redis with a custom port, custom file names and extra databases', async () => {
     const options = [
       '--port',
       '6400',
@@ -197,7 +197,7 @@ describe.skipIf(!hasLab)('dumps, on the lab', { timeout: 900_000 }, () => {
     await eventually(() => expect(redis('get', 'a')).toBe('1'))
   })
 
-  it('refuses to restore a dump that the configuration file of Redis would ignore', async () => {
+  it('rejects a restore if Redis is configured to ignore the dump file', async () => {
     const script =
       'echo dbfilename other.rdb >/tmp/redis.conf; exec docker-entrypoint.sh redis-server /tmp/redis.conf'
     await create(

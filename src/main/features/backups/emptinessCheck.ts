@@ -1,8 +1,9 @@
-// Detects backups that contain no files, tables or keys. Comparing sizes would miss this for small data sets.
+// Detects backups that contain no files, tables or keys. Comparing a backup's size with the previous backup
+// is not enough, because the size barely changes if a small data set is lost.
 import { zstdDecompressSync } from 'node:zlib'
 import type { DataKind } from '../../../shared/model/backup.ts'
 
-/** Only backups up to this size are inspected, so large ones cost nothing. */
+/** A backup that is larger than this when uncompressed is assumed to contain data and is not inspected. */
 const MAX_INSPECTED_BYTES = 32 * 1024
 const TAR_BLOCK_BYTES = 512
 
@@ -34,7 +35,7 @@ export class EmptinessCheck {
     const data = zstdDecompressSync(Buffer.concat(this.#head))
     if (this.#kind === 'volume') return hasOnlyFolders(data)
     if (this.#kind === 'postgres') return !/^CREATE (?:\w+ )?TABLE /m.test(data.toString('latin1'))
-    // Each database with keys starts with the opcodes SELECTDB (0xFE), its number, and RESIZEDB (0xFB).
+    // In a Redis dump, each non-empty database starts with 0xFE (SELECTDB), its number, and 0xFB (RESIZEDB).
     return this.#kind === 'redis' && !/\xFE.{1,2}\xFB/s.test(data.toString('latin1'))
   }
 }

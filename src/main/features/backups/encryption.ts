@@ -1,5 +1,5 @@
-// Encrypts backups in the age format, so `age -d` can read them. This runs in a worker thread because it takes
-// about 10 s of CPU time per gigabyte.
+// Encrypts and decrypts backups in the format of the `age` tool, so users can also read them with `age -d`.
+// Encryption runs in a worker thread, because it takes about 10 s of CPU time per gigabyte.
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { ReadableStream } from 'node:stream/web'
@@ -12,7 +12,7 @@ import { cryptDemoData, DEMO_PASSPHRASE } from './demoEncryption.ts'
 type Bytes = AsyncIterable<Uint8Array>
 
 /**
- * Rethrows errors from `data`.
+ * Encrypts or decrypts a stream. Errors from the input stream are passed on unchanged.
  * @param toError creates the error for a wrong passphrase or damaged data
  */
 export async function* cryptStream(

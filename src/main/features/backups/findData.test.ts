@@ -57,7 +57,7 @@ describe('findData', () => {
     expect(names([cache], volumes)).toEqual(['redis cache node1', 'volume keys node1', 'volume keys node2'])
   })
 
-  it("includes a volume with the name of a database's volume that another service uses on another node", () => {
+  it("includes another service's volume on another node, even if it is named like a database's volume", () => {
     const services = [
       service('db', ['data:/var/lib/postgresql/data'], postgres),
       service('web', ['data:/data']),

@@ -84,8 +84,8 @@ export const isRunningOn = ({ users }: NodeVolume): boolean =>
 export const shareAt = ({ driver, options }: NodeVolume): string | null => shareOf(driver, options)
 
 /**
- * Removes the nodes on which a database dump already covers this volume. Other nodes that use a volume with
- * the same name are kept.
+ * Returns the volume without the nodes on which it holds a database that is dumped. A node remains only if
+ * another running container there uses a local volume with the same name.
  */
 function withoutDumped(volume: Volume, state: SwarmObjects): Volume {
   const databases = servicesOf(volume, state).filter(({ database }) => database?.dumpedVolume === volume.name)
@@ -183,7 +183,7 @@ export function findUnsupported(
   return [...found].sort(([a], [b]) => a.localeCompare(b)).map(([, mount]) => mount)
 }
 
-/** Whether a database dump covers this mount. Requires a single replica, because only one task is dumped. */
+/** Whether the mount's data is in a database dump. Only one task is dumped, so this is false with several replicas. */
 const isDumped = ({ database, mode }: Service, target: string): boolean =>
   database?.dumped === true && database.mountAt === target && mode.kind === 'replicated' && mode.replicas <= 1
 

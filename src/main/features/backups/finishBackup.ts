@@ -1,5 +1,5 @@
 // After each new backup, runs a restore test if one is due, and then applies the retention policy. The test
-// comes first, so that a backup that fails it never replaces an older backup.
+// comes first, so that no older backup is deleted if the new backup cannot be restored.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
@@ -12,9 +12,9 @@ import type { BackupTools } from './backupTools.ts'
 
 const DEFAULT_TEST_EVERY_DAYS = 7
 /**
- * A restore test becomes due this much earlier. The last test finished after its backup started, so slightly
- * less than a week has passed at the same time next week. Without the margin, a weekly test would slip by a
- * day.
+ * A restore test becomes due this long before its interval has fully passed. A test finishes a little after
+ * its backup starts, so the backup one week later starts slightly less than a week after the test. Without
+ * this margin, a weekly test would slip by a day.
  */
 const TEST_MARGIN_MS = DAY_MS / 4
 
@@ -30,7 +30,7 @@ export function isTestDue(
   return Date.parse(backup.createdAt) - Date.parse(last.at) >= everyDays * DAY_MS - TEST_MARGIN_MS
 }
 
-/** Returns notes for the step's detail. Throws if the restore test fails. */
+/** Returns notes to show with the step, such as "deleted 2 older backups". Throws if the restore test fails. */
 export async function* finishBackup(
   backup: StoredBackup,
   { keep, testEveryDays }: Pick<ActionOf<'backup.create'>, 'keep' | 'testEveryDays'>,

@@ -90,7 +90,7 @@ export function backupsHandlers(deps: BackupHandlerDeps): Handlers['backups'] {
       const state = await clusters.get(connectionId).feed.synced(signal)
       const pendingListings = new Map(
         store.list().map((each) => {
-          // Ignore errors here: `list` saves them as the destination's problem.
+          // Ignore errors here. `list` stores the error with the destination, so it appears in the response.
           const listed = backupStore.list(each.name, signal).then(
             () => each.name,
             () => each.name,
@@ -114,7 +114,7 @@ export function backupsHandlers(deps: BackupHandlerDeps): Handlers['backups'] {
       const swarm = clusters.connection(connectionId)
       const { definitions } = deps.tools(swarm)
       const deadline = AbortSignal.any([signal, AbortSignal.timeout(LIST_TIMEOUT_MS)])
-      // The error of a skipped destination is saved as its problem.
+      // When listing all destinations, skip any that fail. `list` stores the error with the destination.
       const lists = await Promise.all(
         destination === undefined
           ? store.list().map(({ name }) => definitions.list(name, deadline).catch(() => []))

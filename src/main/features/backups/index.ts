@@ -28,7 +28,7 @@ export { verifyServicesStep } from './verifyRestore.ts'
 export { cleanUpScratch } from './scratchContainers.ts'
 export { withTransferProgress } from './transferProgress.ts'
 
-/** The only destination of the demo: a temporary folder. */
+/** The name of the demo cluster's only backup destination, which is a temporary folder. */
 export const DEMO_DESTINATION = 'Demo disk'
 
 /**
@@ -47,7 +47,7 @@ export function createBackupsFeature(core: Core, featureDeps: BackupsFeatureDeps
     const database = openMemoryDatabase()
     const catalog = openCatalog(core, featureDeps, database, isSeparate, DEMO_PASSPHRASE)
     const path = mkdtempSync(join(tmpdir(), 'swarmdeck-demo-backups-'))
-    // Synchronous, because the action that needs the destination may already be running.
+    // Write the file synchronously, because an action that needs this destination may already be running.
     writeFileSync(join(path, MARKER_FILE), '')
     const place = { kind: 'folder', path } as const
     catalog.book.save({ name: DEMO_DESTINATION, place, encrypted: true, seenAt: null, problem: null })
@@ -55,7 +55,7 @@ export function createBackupsFeature(core: Core, featureDeps: BackupsFeatureDeps
       try {
         rmSync(path, { recursive: true, force: true })
       } catch (error) {
-        deps.log('warn', 'The backups of the demo could not be removed', { error: String(error) })
+        deps.log('warn', 'The demo backups could not be removed', { error: String(error) })
       }
       return catalog.close()
     }

@@ -31,7 +31,7 @@ it('passes an invalid archive through, so that Docker reports it', async () => {
   expect(output).toHaveLength(200_000)
 })
 
-it('reports a full disk without quoting Docker or blaming the backup', () => {
+it('reports a full disk with its own message, and not as a damaged backup', () => {
   const full = new AppError('host.commandFailed', 'write /volume/payroll.pdf: no space left on device')
   const explained = explainLoadError(full, { bytes: 2 ** 20 }, false)
   expect(explained).toMatchObject({ code: 'operation.failed' })

@@ -24,14 +24,14 @@ import type { BackupTools } from './backupTools.ts'
 
 export interface LoadSource {
   readonly backup: StoredBackup
-  /** Null for a backup of files. */
+  /** The temporary database server to load a dump into. Null if the backup contains a volume's files. */
   readonly server: Omit<NewServer, 'volume'> | null
 }
 
-/** A path, relative to the root of the data, that must exist after the load. */
+/** A file that must exist after the backup is loaded. Its path is relative to the root of the volume. */
 export interface ExpectedFile {
   readonly path: string
-  /** The expected file size. Null for a database's marker file, which only has to exist. */
+  /** Null if the file only has to exist, such as `PG_VERSION` in a PostgreSQL data folder. */
   readonly bytes: number | null
 }
 
@@ -54,8 +54,8 @@ type LoadTools = Pick<BackupTools, 'copies' | 'logins'>
 const REMOVE_TIMEOUT_MS = 20_000
 
 /**
- * Rethrows errors from the backup, the database server and Docker.
- * @param target null for a restore test
+ * Loads a backup into `target`. A restore test passes null, and the loaded data is then discarded.
+ * Errors from the destination, the database server and Docker are passed on.
  */
 export async function* loadBackup(
   host: Host,
@@ -113,9 +113,13 @@ export function explainLoadError(
       },
     )
   if (isShare && /operation not permitted|permission denied|read-only file system/i.test(error.message))
-    return new AppError('operation.failed', 'The share does not let root write files and set their owners.', {
-      hint: 'Export the share as writable with no_root_squash during the restore.',
-    })
+    return new AppError(
+      'operation.failed',
+      'The network share does not allow the root user to write files or change their owners.',
+      {
+        hint: 'Export the share as writable with no_root_squash during the restore.',
+      },
+    )
   return error
 }
 
@@ -143,7 +147,7 @@ export interface ArchiveSummary {
   readonly samples: Map<'first' | 'largest' | 'last', ExpectedFile>
 }
 
-/** Passes the archive through unchanged. The summary is complete when the generator ends. */
+/** Yields a tar archive unchanged, and records its files in `summary` as they stream through. */
 export async function* summarizeArchive(
   archive: AsyncIterable<Uint8Array>,
   summary: ArchiveSummary,
@@ -153,7 +157,7 @@ export async function* summarizeArchive(
   tar.on('entry', ({ type, name, size }, entry, next) => {
     if (type === 'file' || type === 'link') summary.count += 1
     const [, ...segments] = name.split('/')
-    // A name that is not valid UTF-8 cannot be looked up through the API.
+    // Do not sample a file whose name is invalid UTF-8, because the Docker API could not look it up later.
     if (type === 'file' && !isReservedName(segments[0] ?? '') && !name.includes('\uFFFD')) {
       const file = { path: segments.join('/'), bytes: size }
       if (!samples.has('first')) samples.set('first', file)
@@ -188,7 +192,7 @@ const imageRecord = z.object({
     .nullish(),
 })
 
-/** Where the server keeps its data according to the image's variables and volumes. */
+/** Finds the database's data folder from the environment variables and volumes that its image declares. */
 async function readImageLayout(
   engine: Engine,
   { image, kind, env, args }: Omit<NewServer, 'volume'>,

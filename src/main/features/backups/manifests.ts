@@ -1,4 +1,5 @@
-// Reads and writes manifests. They are not encrypted, so they must hold no user data.
+// Reads and writes manifests, the JSON files that describe each backup. Manifests are not encrypted, so they
+// must not contain user data.
 import { AppError, type ErrorCode } from '../../../shared/errors.ts'
 import { backupManifest, type BackupManifest, type RestoreTest } from '../../../shared/model/backup.ts'
 import type { DefinitionManifest } from '../../../shared/model/definitionManifest.ts'
@@ -34,7 +35,7 @@ export function writeManifest(
   return storage.write(path, text(), signal)
 }
 
-/** Errors: `backup.notFound`, `backup.damaged`, and any storage error. */
+/** Throws `backup.notFound` or `backup.damaged`. Errors from the storage are passed on. */
 export async function readManifest(
   storage: BackupStorage,
   path: string,
@@ -47,7 +48,7 @@ export async function readManifest(
   for await (const chunk of storage.read(path, signal)) {
     bytes += chunk.length
     if (bytes > MAX_MANIFEST_BYTES)
-      throw new AppError('backup.damaged', `${path} is too long for a manifest.`)
+      throw new AppError('backup.damaged', `${path} is too large to be a backup manifest.`)
     chunks.push(chunk)
   }
   try {
@@ -56,14 +57,21 @@ export async function readManifest(
     if (DATA_NAME.test(manifest.file)) return redactTest(manifest)
     throw new Error('the manifest does not name a valid data file')
   } catch (error) {
-    throw new AppError('backup.damaged', `${path} is not a manifest that this version can read.`, {
-      cause: error,
-    })
+    throw new AppError(
+      'backup.damaged',
+      `${path} is not a manifest that this version of Swarmdeck can read.`,
+      {
+        cause: error,
+      },
+    )
   }
 }
 
 const LOAD_FAILED = 'The backup could not be loaded.'
-/** Errors that mark a backup as failed. Fixed text is stored because the original message may contain user data. */
+/**
+ * The errors that count as a failed restore test, and the text to store in the manifest for each. The
+ * original message is not stored, because it may contain user data.
+ */
 const FAILURE_DETAILS: Partial<Record<ErrorCode, string>> = {
   'backup.damaged': 'The backup’s file is damaged.',
   'backup.notFound': 'The backup’s file is missing.',
@@ -71,8 +79,8 @@ const FAILURE_DETAILS: Partial<Record<ErrorCode, string>> = {
 }
 
 /**
- * Converts an error to a failed test result. Returns null if the backup did not cause the error. Examples
- * are a lost connection, a wrong passphrase and a missing image.
+ * Converts an error to a failed test result. Returns null if the error is not the backup's fault, such as a
+ * lost connection, a wrong passphrase or a missing image.
  */
 export function toFailedTest(error: unknown, at: string): RestoreTest | null {
   if (!(error instanceof AppError)) return null
@@ -91,7 +99,7 @@ export function redactTest(manifest: BackupManifest): BackupManifest {
   return { ...untested, tested: { ...tested, detail: LOAD_FAILED } }
 }
 
-/** @param summary from `loadBackup`, such as `1 database, 0 tables` */
+/** Whether a summary from `loadBackup` reports no data, as in `1 database, 0 tables`. */
 export const isEmptySummary = (summary: string): boolean =>
   /(?:^|, )0 (?:files|tables|documents|keys)\b/.test(summary)
 

@@ -26,7 +26,7 @@ describe.skipIf(isWindows)('compression on the node', () => {
   let fake: FakeEngine
   const program = (name: string, script: string): void =>
     writeFileSync(join(folder, name), `#!/bin/sh\ncd "${folder}" || exit 99\n${script}\n`, { mode: 0o755 })
-  /** Not every machine has zstd, so the fake prints a prepared stream. */
+  /** Installs a fake `zstd` that prints `output`, because the real program may not be installed. */
   const fakeZstd = (output: Buffer, status = 0): void => {
     writeFileSync(join(folder, 'packed'), output)
     program('zstd', `cat >/dev/null; cat packed; exit ${status}`)
@@ -71,12 +71,12 @@ describe.skipIf(isWindows)('compression on the node', () => {
     expect(await read('zstd')).toEqual({ isWhole: true, bytes: archive.length, apiRequests: 1 })
   })
 
-  it('fails if the CLI fails after its output', async () => {
+  it('fails if the CLI writes its output and then exits with an error', async () => {
     program('docker', 'cat archive; exit 1')
     await expect(read('zstd')).rejects.toMatchObject({ code: 'host.commandFailed' })
   })
 
-  it('fails if the compressor fails after its output', async () => {
+  it('fails if the compressor writes its output and then exits with an error', async () => {
     fakeZstd(zstdCompressSync(archive), 1)
     await expect(read('zstd')).rejects.toMatchObject({ code: 'host.commandFailed' })
   })

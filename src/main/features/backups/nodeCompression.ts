@@ -18,7 +18,10 @@ const PROBE_BYTES = 4 * 2 ** 20
 /** The approximate throughput of gzip. On a faster connection, gzip would be the bottleneck. */
 const GZIP_BYTES_PER_SECOND = 30e6
 
-/** Returns null if the data should be read through the Docker API instead. */
+/**
+ * Chooses a compression program on the node. Returns null if compression is unavailable or would slow the
+ * transfer down. The caller then reads the data through the Docker API.
+ */
 export async function findCompressor(host: Host, signal: AbortSignal): Promise<NodeCompressor | null> {
   if (host.overSsh !== true) return null
   const options = { signal: AbortSignal.any([signal, AbortSignal.timeout(PROBE_TIMEOUT_MS)]) }
@@ -47,8 +50,8 @@ export async function findCompressor(host: Host, signal: AbortSignal): Promise<N
 }
 
 /**
- * Yields the compressed output of `command`. Throws at the end unless both the command and the compressor succeeded.
- * Errors: `host.commandFailed`, `link.lost`.
+ * Runs `command` on the node and yields its compressed output. Throws `host.commandFailed` after the last
+ * chunk if the command or the compressor failed. Throws `link.lost` if the connection drops.
  */
 export function compressOnNode(
   { shell, format }: NodeCompressor,
@@ -67,11 +70,14 @@ export function compressOnNode(
 
 const MAX_STDERR_LENGTH = 4000
 
-/** Like `execStream`, but does not support `input` or `user`. Falls back to the Docker API if the CLI fails without output. */
+/**
+ * Creates a variant of `execStream` that runs `docker exec` on the node and compresses the output in transit.
+ * It ignores the `input` and `user` options, and falls back to the Docker API if the CLI fails without output.
+ */
 export const compressedExec = (compressor: NodeCompressor): typeof execStream =>
   async function* (engine, container, command, options) {
     const { signal, env = [] } = options
-    // Values are exported rather than passed as arguments, which the node's process list would show.
+    // Pass the values through the environment, because arguments are visible in the node's process list.
     const exports = env.map((variable) => `export ${shellQuote(variable)}; `).join('')
     const flags = env.flatMap((variable) => ['--env', variable.split('=')[0] ?? ''])
     const commandLine = shellLine(['docker', 'exec', ...flags, container, ...command])

@@ -16,7 +16,7 @@ import type { BackupTools } from './backupTools.ts'
 
 const MAX_LISTED = 8
 
-/** Errors: `input.invalid` if there is nothing to back up. */
+/** Throws `input.invalid` if there is nothing to back up. */
 export async function previewBackup(
   action: BackupAction,
   context: ActionContext<BackupTools>,
@@ -119,7 +119,7 @@ function describeInterruptions(
     ...during(
       groups.stop,
       'stopped',
-      'Afterward, the same replicas start on the nodes that hold their data.',
+      'Afterward, the replicas start again on the nodes that hold their data.',
     ),
     ...during(groups.pause, 'paused', `${pauseReason}Requests are delayed until the copy finishes.`),
     ...(running.length === 0
@@ -138,8 +138,8 @@ const dataIdsOf = (items: readonly BackupItem[]): string[] =>
   items.flatMap((item) => (item.kind === 'missing' ? [] : dataIdOf(item.data)))
 
 /**
- * Previews the retention policy of an automation rule. `context.tools.backups` must be scoped to that rule.
- * Errors from the backup destination are rethrown.
+ * Previews which backups the next run of an automation rule deletes. The backup tools in `context` must be
+ * scoped to that rule. Errors from the backup destination are passed on.
  */
 export async function previewRetention(
   action: BackupAction,

@@ -20,7 +20,7 @@ import { checkDiskSpace } from './diskSpace.ts'
 import { SHARE_BEFORE_PREFIX } from './swapShare.ts'
 import type { BackupTools } from './backupTools.ts'
 
-/** Errors: see `planRestore`. */
+/** Throws the same errors as `planRestore`. */
 export async function previewRestore(
   action: RestoreAction,
   context: ActionContext<BackupTools>,
@@ -47,7 +47,7 @@ export async function previewRestore(
         : `The backup is first loaded into a hidden folder on ${share.address}.`,
     server === null
       ? ''
-      : `It is loaded in a temporary ${withoutDigest(server.image)} container without network access. Roles, users and passwords come from the backup.`,
+      : `The dump is loaded in a temporary ${withoutDigest(server.image)} container without network access. Roles, users and passwords come from the backup.`,
   )
   const moveConsequences = [
     users.length === 0
@@ -62,7 +62,7 @@ export async function previewRestore(
       : [
           consequence(
             'bad',
-            `${names} ${isSingleService ? 'leaves' : 'leave'} the share ${leftShare}.`,
+            `${names} ${isSingleService ? 'stops' : 'stop'} using the share ${leftShare}.`,
             `The new volume is on the disk of ${node.hostname}, so all replicas run there and go down if that node fails. To stay on the share, restore in place.`,
           ),
         ]),
@@ -71,8 +71,8 @@ export async function previewRestore(
         'warn',
         `${name} will run on ${node.hostname} only, where its data is.`,
         [
-          removed.length === 0 ? '' : `${formatList(removed)} is removed from its constraints.`,
-          added.length === 0 ? '' : `${formatList(added)} is added.`,
+          removed.length === 0 ? '' : `Placement constraints removed: ${formatList(removed)}.`,
+          added.length === 0 ? '' : `Placement constraints added: ${formatList(added)}.`,
         ]
           .filter(Boolean)
           .join(' '),
@@ -84,7 +84,7 @@ export async function previewRestore(
       'bad',
       `The data in ${volume} is replaced with the backup from ${backupTime}.`,
       share === null
-        ? `All its current files move to a volume named ${volume}-before-DATE. Remove that volume after you have checked the restore.`
+        ? `The current files are moved to a volume named ${volume}-before-DATE. Remove that volume after you have checked the restore.`
         : `All current files on the share move to its folder ${SHARE_BEFORE_PREFIX}DATE. Remove that folder after you have checked the restore.`,
     ),
     ...(users.length === 0
@@ -101,12 +101,13 @@ export async function previewRestore(
   const body: PreviewBody = {
     subject: backup.name,
     title: isInPlace ? `Restore ${backup.name} in place?` : `Restore ${backup.name} into ${volume}?`,
-    intro: `Backup of ${backupTime}: ${formatPreciseBytes(backup.bytes)} from ${backup.node}.`,
+    intro: `Backup from ${backupTime}: ${formatPreciseBytes(backup.bytes)} from ${backup.node}.`,
     consequences: [
       ...sourceWarnings(plan, tools),
       loadConsequence,
       ...(isInPlace ? replaceConsequences : moveConsequences),
-      // Files go straight to a share. A database is loaded on the node's disk first.
+      // A file backup is written directly to a network share, so it needs no space on the node. A database
+      // dump is always loaded on the node's disk first.
       ...(share === null || server !== null ? checkDiskSpace(node, backup.bytes, tools) : []),
     ],
     confirm: !isInPlace
@@ -146,12 +147,15 @@ function sourceWarnings({ backup, from }: RestorePlan, { copies }: BackupTools):
       consequence(
         'warn',
         'This backup is from another swarm.',
-        `It was made in “${backup.cluster}”${backup.swarmId === undefined ? '' : ` (swarm ID ${backup.swarmId})`}. Data with the same name here may be unrelated.`,
+        `It was made in “${backup.cluster}”${backup.swarmId === undefined ? '' : ` (swarm ID ${backup.swarmId})`}. A volume or database with the same name in this swarm may be unrelated.`,
       ),
     )
   if (backup.volume !== null && from !== null && from !== backup.volume.name)
     warnings.push(
-      consequence('warn', `This is a backup of ${backup.volume.name}, which ${from} has since replaced.`),
+      consequence(
+        'warn',
+        `This is a backup of ${backup.volume.name}, which has since been replaced by ${from}.`,
+      ),
     )
   if (backup.tested?.passed === false)
     warnings.push(consequence('bad', 'The last test or restore of this backup failed.'))

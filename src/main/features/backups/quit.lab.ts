@@ -81,7 +81,7 @@ describe.skipIf(!canStartLab)('quitting during a backup, on the lab', () => {
     const mount = ['--mount', 'type=volume,source=data,target=/data']
     await docker('service', 'create', '--name', 'web', '--stop-grace-period', '100ms', ...mount, IMAGE)
     await docker('run', '--detach', '--name', 'standalone', ...mount, IMAGE)
-    // A sparse file that takes far longer to read than the test runs.
+    // Create a huge sparse file, so that the backup is still running when the test sends its signal.
     const folder = await docker('volume', 'inspect', '--format', '{{.Mountpoint}}', 'data')
     await lab.exec('node1', 'truncate', '-s', '500G', `${folder}/large`)
     mkdirSync(backups)
@@ -121,7 +121,7 @@ describe.skipIf(!canStartLab)('quitting during a backup, on the lab', () => {
     })
   })
 
-  it('starts Docker again on a manager that a Raft backup has stopped', async () => {
+  it('restarts Docker on a manager where it was stopped for a Raft backup', async () => {
     const { child, output, exited, post } = await startHost()
     await post('api/actions', { kind: 'swarm.backup', node: 'node1', consent: true })
     await eventually(() => expect(docker('version')).rejects.toThrow())
@@ -132,7 +132,7 @@ describe.skipIf(!canStartLab)('quitting during a backup, on the lab', () => {
     await docker('start', 'standalone')
   })
 
-  it('names what it could not revert, exits with 1 and recovers at the next start', async () => {
+  it('lists the changes it could not revert, exits with code 1 and recovers at the next start', async () => {
     const { child, output, exited } = await startBackup('stop')
     const container = await docker('ps', '--quiet', '--filter', 'name=standalone')
     await lab.lab('cut', 'node1')

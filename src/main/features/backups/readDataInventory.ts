@@ -16,7 +16,7 @@ const serviceRecord = z.object({
   }),
 })
 
-/** @param raw a service object from the Docker API */
+/** Returns all mounts except named volumes from a service object of the Docker API. */
 export function otherMounts(raw: unknown): OtherMount[] {
   const { ID, Spec } = parseRecord(serviceRecord, raw, 'a service')
   return (Spec.TaskTemplate.ContainerSpec?.Mounts ?? []).flatMap(({ Type, Source, Target }) =>
@@ -42,7 +42,7 @@ export async function* readInventory(
     yield { state: deps.state, nodes, volumes, mounts: other, ended }
 }
 
-/** Yields an initial snapshot, then an update after each node is read. Errors: see `readVolumes`. */
+/** Yields an initial snapshot, then an update after each node is read. Throws the same errors as `readVolumes`. */
 export async function* readData(
   deps: ReadVolumesDeps,
   includeSizes: boolean,
@@ -60,7 +60,7 @@ export async function* readData(
 /** More ids than this would not fit into the request URL. */
 const MAX_FILTER_IDS = 50
 
-/** Skips listing volumes on the nodes if all sources are running databases. */
+/** Plans a backup. If it includes only running databases, the slow listing of every node's volumes is skipped. */
 export async function readPlan(
   action: BackupAction,
   { engine, tools, signal }: ActionContext<BackupTools>,

@@ -46,7 +46,7 @@ async function getRemovalWarnings(
             consequence(
               'warn',
               `This includes ${pluralize(foreign.length, 'backup')} of another swarm.`,
-              'That swarm may still need them.',
+              'The other swarm may still need these backups.',
             ),
           ]),
     ]
@@ -80,7 +80,7 @@ export async function previewRemoval(
             consequence(
               'warn',
               'Services cannot be rebuilt from a deleted cluster definition.',
-              'Its secret values and images are deleted too. Its data backups stay.',
+              'The secret values and images saved with the definition are also deleted. Volume and database backups are kept.',
             ),
           ]
         : []),

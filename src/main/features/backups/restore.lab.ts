@@ -185,7 +185,7 @@ describe.skipIf(!hasLab)('restores, on the lab', { timeout: 900_000 }, () => {
     },
   )
 
-  it('does not stop a database whose volume is mounted one folder too high', async () => {
+  it('does not stop a database whose volume is mounted at the parent of its data folder', async () => {
     const { restore } = await backUpDatabase('rs-high', { 'rs-parent': '/var/lib/postgresql' })
     const container = containerOf(2, 'rs-high')
     const newVolume = { kind: 'newVolume', volume: 'rs-rescued', node: 'node2' } as const
@@ -232,7 +232,7 @@ describe.skipIf(!hasLab)('restores, on the lab', { timeout: 900_000 }, () => {
     expect([...volumesOn(2, 'rs-'), ...volumesOn(3, 'rs-')]).toEqual(['rs-damaged'])
   })
 
-  it('removes the loaded backup at the next start after a crash', async () => {
+  it('removes the staged backup at the next start after a crash', async () => {
     const { restore } = await backUpFiles('rs-crash')
     const home = mkdtempSync(join(tmpdir(), 'swarmdeck-restore-home-'))
     onTestFinished(() => rmSync(home, { recursive: true }))
@@ -240,8 +240,8 @@ describe.skipIf(!hasLab)('restores, on the lab', { timeout: 900_000 }, () => {
     await addDestination(setup)
     await setup.close()
 
-    // Swarmdeck mistakes this container for a running backup. The restore therefore waits for the container
-    // before replacing the data.
+    // Hold up the restore just before it replaces the data. The name of this container looks like that of a
+    // running backup, so the restore waits for it.
     const blocker = 'swarmdeck-backup-rs-blocker'
     const image = dockerOn(2, 'inspect', '-f', '{{.Image}}', containerOf(2, 'rs-crash'))
     dockerOn(2, 'create', '--name', blocker, '--volume', 'rs-crash:/data', image)

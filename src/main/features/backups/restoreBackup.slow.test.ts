@@ -83,7 +83,7 @@ volumes:
   await expect(demo.preview(byHand)).resolves.toMatchObject({ subject: 'first' })
   await done(byHand)
 
-  // On another node, the service's other volumes would be empty.
+  // Moving the service to another node is a data risk, because its other volumes would be empty there.
   const elsewhere = { ...byHand, into: restore('first-3', 'demo-node5').into }
   const dataRisks = [{ service: 'notes_app', volumes: ['notes_new', 'second'] }]
   expect(await demo.preview(elsewhere)).toMatchObject({ dataRisks })

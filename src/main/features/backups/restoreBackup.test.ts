@@ -105,7 +105,7 @@ function context() {
   return { engine: fake.engine, tools, signal }
 }
 
-describe('the swap on a share', () => {
+describe('replacing the data on a network share', () => {
   const STAYS_STOPPED =
     /\.swarmdeck-before-.*\.swarmdeck-restoring-\w+\. web stays stopped.*docker service scale web=1/
 

@@ -105,7 +105,7 @@ export async function restoreBackup(
     follow: { kind: 'steps', run: (each, stop) => runSteps(steps, summaries, each, stop) },
     warnings: risks.map(({ text }) => `Data loss was accepted: ${text}`),
     undo: null,
-    // Repeating the operation must ask for confirmation again.
+    // Do not store the user's consent to data loss, so that repeating the operation asks again.
     action: { ...action, acceptDataLoss: undefined },
     leftovers: () => restore.leftovers(),
   }
@@ -128,7 +128,7 @@ async function createMoveSteps(
   })
 }
 
-/** The steps that change data, and the state that they share. */
+/** Creates the steps of one restore, and tracks its progress so that a failed restore can be cleaned up. */
 export class Restore {
   readonly #plan: RestorePlan
   readonly #stoppedServices: readonly StoppedService[]
@@ -153,7 +153,7 @@ export class Restore {
     this.#before = plan.isInPlace ? prefix + stamp : null
   }
 
-  /** Describes where the data currently is. */
+  /** Tells the user where the previous data and the restored data are at this point of the restore. */
   describe(): string {
     const { volume, node, share } = this.#plan
     const before = share === null ? this.#before : `its folder ${this.#before ?? ''}`
@@ -168,7 +168,7 @@ export class Restore {
   #describeMixedShare(): string {
     const { share, volume } = this.#plan
     const stoppedServices = this.#stoppedServices
-    const files = `${share?.address ?? volume} may hold a mix of earlier and restored files. Nothing was deleted: any other earlier files are in its folder ${this.#before ?? ''}, and any other files of the backup are in ${shareStagingFolder(this.#staging?.staging ?? '')}`
+    const files = `${share?.address ?? volume} may hold a mix of earlier and restored files. Nothing was deleted. The remaining earlier files are in the folder ${this.#before ?? ''}. The remaining backup files are in ${shareStagingFolder(this.#staging?.staging ?? '')}`
     const repair = 'Check the share. If it is incomplete, restore in place again or move the files manually'
     if (stoppedServices.length === 0) return `${files}. ${repair}`
     const names = formatList(stoppedServices.map(({ name }) => name))
@@ -241,7 +241,8 @@ export class Restore {
     const { copies, logins } = this.#tools
     const host = await this.#tools.nodeHost(node.id, signal)
     const staging = await this.#prepare(host, signal)
-    // Dumps are always loaded on the node's local disk first, because the live database is still using the share.
+    // If the target is a network share, files are uploaded to it directly. A database dump is loaded on the
+    // node's local disk first, because the running database is still using the share.
     const folder = share === null || staging === null ? null : shareStagingFolder(staging.staging)
     const isUpload = folder !== null && server === null
     const target = {
@@ -277,7 +278,10 @@ export class Restore {
     return { state: 'done', detail: summary }
   }
 
-  /** @returns null if the node cannot run the swap script. The backup is then loaded directly into the new volume. */
+  /**
+   * Creates the staging volume. Returns null if the target is a new local volume and the node cannot run the
+   * script that swaps volumes. The backup is then loaded directly into the new volume.
+   */
   async #prepare(host: Host, signal: AbortSignal): Promise<Staging | null> {
     const { volume, share, isInPlace } = this.#plan
     const { logins } = this.#tools
@@ -309,8 +313,8 @@ export class Restore {
   }
 
   /**
-   * Finds an image that contains a shell. An image is pulled only if it is needed anyway, either by the
-   * restore or by a service that moves to this node.
+   * Finds an image with a shell, in which the restore scripts can run. If the node has none, pulls the image
+   * of the database or service, because the node needs that image anyway.
    */
   async #findImage(engine: Engine, signal: AbortSignal): Promise<string | null> {
     const { backup, server, users } = this.#plan
@@ -362,7 +366,7 @@ export class Restore {
     return { state: 'done', detail: `The earlier data is in ${before}` }
   }
 
-  /** Cannot be canceled, because that would leave the swap incomplete. */
+  /** Moves the staged data into the target volume. Cannot be canceled, because that would leave it half done. */
   async #swap(host: Host, staging: Staging): Promise<void> {
     const signal = AbortSignal.timeout(SWAP_TIMEOUT_MS[staging.isShare ? 'share' : 'local'])
     this.#check(
@@ -455,14 +459,15 @@ export class Restore {
   }
 }
 
-/** Errors: `volume.inUse`. */
+/** Throws `volume.inUse` if a container still uses the volume after `STOP_TIMEOUT_MS`. */
 async function waitUntilUnused(host: Host, volume: string, signal: AbortSignal): Promise<void> {
   const readHolders = async (): Promise<string[]> => {
     const engine = await host.engine(signal)
     const names: string[] = []
     for (const holder of await listVolumeContainers(engine, volume, signal)) {
-      // Some containers use the volume even though they are not running. A task container may be about to start. A
-      // backup container is never started, but the volume is read through it.
+      // `running` is also true for containers that were created but not started. Ignore those, with two
+      // exceptions: a task container may be about to start, and a backup reads the volume through a
+      // container that is never started.
       if (
         holder.running &&
         (holder.task || isScratch(holder) || (await hasStarted(engine, holder.id, signal)))

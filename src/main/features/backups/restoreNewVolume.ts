@@ -24,7 +24,10 @@ interface RestoreDeps {
   readonly onRestored: () => void
 }
 
-/** Fails if a local volume exists, and skips a share that has files. Removes temporary data even if it fails or is stopped. */
+/**
+ * Throws if the target is a local volume that already exists. Skips the restore if the target is a network
+ * share that contains files. Temporary data is removed even if the restore fails or is stopped.
+ */
 export async function* restoreIntoNewVolume(
   target: Pick<RestorePlan, 'backup' | 'node' | 'volume' | 'server' | 'database' | 'share'>,
   { tools, steps, onRestored }: RestoreDeps,
@@ -40,7 +43,8 @@ export async function* restoreIntoNewVolume(
     )
     if (result.status === EXIT_SHARE_HAS_FILES)
       return { state: 'skipped', detail: `${address} is not empty, so its backup was not loaded` }
-    // With root_squash, an intact share can be readable only by the user of its service.
+    // On an NFS export with root_squash, root may be unable to read a share that the service's user can
+    // read. The share may be intact, so this is not a failure.
     if (result.status === EXIT_SHARE_UNREADABLE && /permission denied|can't cd/i.test(result.output))
       return { state: 'skipped', detail: `${address} is not readable by root, so its backup was not loaded` }
     if (result.status === EXIT_SWAP_INCOMPLETE)

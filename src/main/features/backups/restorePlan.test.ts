@@ -34,7 +34,7 @@ describe('preparePostgresDump', () => {
     const { superuser, data } = await preparePostgresDump(chunks())
     expect(superuser).toBe(name)
     const output = (await buffer(data)).toString()
-    // The same statement in the data section is preserved.
+    // Only the first CREATE ROLE is removed. The same text inside table data must be preserved.
     expect(output).toBe(dump(name, role).replace(`CREATE ROLE ${role};\n`, ''))
   })
 })

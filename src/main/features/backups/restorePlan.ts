@@ -39,7 +39,7 @@ import type { BackupTools } from './backupTools.ts'
 
 export type RestoreAction = ActionOf<'backup.restore'>
 
-/** After the restore, the service must read `folder` from `volume`. */
+/** A folder in a service's container that must be backed by `volume` after the restore. */
 export interface VolumeUse {
   readonly serviceId: string
   readonly volume: string
@@ -80,7 +80,10 @@ interface Context extends ActionContext<BackupTools> {
 type Source = Pick<RestorePlan, 'backup' | 'server' | 'database'>
 type Target = Omit<RestorePlan, keyof Source>
 
-/** Errors: `engine.notFound`, `volume.inUse`, `input.invalid` if the volume is unsuitable, and destination errors. */
+/**
+ * Throws `engine.notFound` if the node does not exist, `volume.inUse` if a user of the volume cannot be
+ * stopped, and `input.invalid` if the volume is unsuitable. Errors from the destination are passed on.
+ */
 export async function planRestore(
   { destination, copy: path, into }: RestoreAction,
   actionContext: ActionContext<BackupTools>,
@@ -139,7 +142,8 @@ function findUsers(
   const uses = volumes.flatMap((volume) =>
     (mounts.get(volume) ?? []).map(({ id, name, target }) => {
       const service = state.services.get(id)
-      // Mounts come from the manager, which can be a moment ahead of the cluster state.
+      // The mounts were just read from the manager, so they can include a service that is not in the cached
+      // cluster state yet.
       if (service === undefined)
         throw new AppError('engine.conflict', `${name} was just created and mounts ${volume}.`, {
           hint: 'Try again in a few seconds.',
@@ -334,7 +338,7 @@ function assertNoDataLoss(
   if (restoredDatabase !== null && sharesVolume && database.marker !== restoredDatabase.marker)
     throw new AppError(
       'input.invalid',
-      `${name} keeps another database in the same volume, and would start empty.`,
+      `${name} keeps another database in the same volume. That database would be empty after the restore.`,
       {
         field: 'into',
         hint: 'Restore into a new volume without moving services, then mount it in the restored service only.',

@@ -17,7 +17,7 @@ import {
   type ScriptResult,
 } from './swapVolumes.ts'
 
-/** Holds a `Staging` as JSON. */
+/** The label of a staging volume. Its value is a `Staging` object as JSON. */
 export const stagingLabel = 'swarmdeck.restore-staging'
 
 const stagingRecord = z.object({
@@ -29,7 +29,7 @@ const stagingRecord = z.object({
    */
   before: z.string().nullable(),
   isShare: z.boolean(),
-  /** The image that runs the scripts. */
+  /** An image with a shell, in which the restore scripts run. */
   image: z.string(),
   createdAt: z.iso.datetime(),
 })
@@ -55,9 +55,9 @@ export async function createStaging(host: Host, staging: Staging, signal: AbortS
 export const releaseStaging = ({ staging }: Staging): void => void active.delete(staging)
 
 /**
- * Removes the staged backup. The volume created for the previous data is removed only if it is empty.
- * @param needsRepair whether a swap may have started and not finished
- * @returns `isUntouched: true` if the repair found that the target still has its earlier data
+ * Removes the staged backup. The volume that was created for the previous data is removed only if it is empty.
+ * Set `needsRepair` if the swap of old and restored data may have been interrupted. The result has
+ * `isUntouched` set if the repair found that the target volume still contains its previous data.
  */
 export async function removeStaging(
   host: Host,
@@ -91,7 +91,7 @@ export async function removeStaging(
 const mixedShareError = ({ staging, target, before }: Staging): AppError =>
   new AppError(
     'host.commandFailed',
-    `The restore of ${target} was interrupted while files were being moved. Nothing was deleted: ${before === null ? '' : `the rest of the earlier content is in the share's folder ${before}, and `}the rest of the backup is in ${shareStagingFolder(staging)}.`,
+    `The restore of ${target} was interrupted while files were being moved. Nothing was deleted. ${before === null ? '' : `The rest of the earlier content is in the share's folder ${before}. `}The rest of the backup is in ${shareStagingFolder(staging)}.`,
     { hint: 'Restore in place again, or stop the services and move the files manually.' },
   )
 

@@ -7,7 +7,7 @@ import { findCurrentVolume, findDatabaseVolume, findVolumeInUse } from './restor
 
 const outcome = (result: string | AppError): string => (result instanceof AppError ? result.code : result)
 
-describe('the volume that a backup of files belongs to', () => {
+describe('finding the target volume of a file backup', () => {
   const backup = {
     name: 'files',
     service: 'web',
@@ -36,7 +36,7 @@ describe('the volume that a backup of files belongs to', () => {
   ])('%s', (_, manifest, targets, expected) =>
     expect(outcome(findCurrentVolume(manifest, mounts(targets), true))).toBe(expected),
   )
-  it('is the same volume if the service is gone', () =>
+  it('uses the original volume if the service no longer exists', () =>
     expect(findCurrentVolume(recorded, mounts({}), false)).toBe('files'))
 })
 
@@ -46,7 +46,7 @@ it('restores a MongoDB dump into the volume at /data/db, even if /data/configdb 
   expect(storage && findDatabaseVolume('mongo', storage)).toBe('db')
 })
 
-describe('the node of a restore in place', () => {
+describe('choosing the node for an in-place restore', () => {
   const held = (hostname: string) => ({ node: nodeOf(hostname), driver: 'local', options: {}, holders: [] })
   const usage = {
     volume: 'files',
@@ -55,15 +55,15 @@ describe('the node of a restore in place', () => {
     taskNodeIds: new Set<string>(),
   }
   const both = { instances: [held('node2'), held('node3')], unreachable: [] }
-  it('is where the service runs, not where the backup was made', () =>
+  it('uses the node where the service runs, not where the backup was made', () =>
     expect(findVolumeInUse(both, { ...usage, taskNodeIds: new Set(['id-node3']) }).node.hostname).toBe(
       'node3',
     ))
-  it('is where a stopped service is pinned', () => {
+  it('uses the placement constraint of a stopped service', () => {
     const users = [{ constraints: ['node.hostname==node3'] }]
     expect(findVolumeInUse(both, { ...usage, users }).node.hostname).toBe('node3')
   })
-  it('is not an outdated volume while the service runs on an unreachable node', () => {
+  it('does not choose an outdated volume while the service runs on an unreachable node', () => {
     const unreachable = [{ node: nodeOf('node3'), error: new AppError('timeout', 'No response.') }]
     const context = { instances: [held('node2')], unreachable }
     expect(() => findVolumeInUse(context, { ...usage, taskNodeIds: new Set(['id-node3']) })).toThrow(

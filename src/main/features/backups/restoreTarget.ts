@@ -16,7 +16,7 @@ const MANUAL_MOUNT_HINT = 'Restore into a new volume without moving services, th
 
 /**
  * Returns the volume that was backed up, or its replacement if services now mount a different one.
- * @param serviceExists whether the manifest's service is still in the swarm
+ * @param serviceExists whether the service that is named in the backup still exists
  */
 export function findCurrentVolume(
   { name, volume, service, mounts: recorded }: Pick<BackupManifest, 'name' | 'volume' | 'service' | 'mounts'>,

@@ -71,7 +71,7 @@ describe('retention', () => {
     },
   )
 
-  test('keeps the last backup that passed a test while the latest test failed', () => {
+  test('keeps the last backup that passed a test if the latest test failed', () => {
     const history = new History()
       .run(1, 'a', 2, result(1, true))
       .run(1, 'a', 2, result(2, false))
@@ -80,19 +80,19 @@ describe('retention', () => {
   })
 })
 
-describe('a much smaller backup', () => {
-  test('protects the last full backup, however many small or regrown backups follow', () => {
+describe('size drops', () => {
+  test('keeps the last full backup, regardless of how many backups follow', () => {
     const history = new History().run(3, 'a', 2).run(20, 'a', 2, SMALL)
     expect(days(history.series)).toEqual([23, 22, 4, 3])
     expect(days(findProtectedBackups(history.run(5, 'a', 2).series))).toEqual([3])
   })
 
-  test('protects the full backup from another rule, too', () => {
+  test('prevents other rules from deleting the last full backup', () => {
     const history = new History().run(1, 'a', 1).run(1, 'b', 1, SMALL).run(3, 'a', 1, SMALL)
     expect(days(history.series)).toEqual([5, 2, 1])
   })
 
-  test('stays accepted after the accepted backup is deleted, and a later drop counts again', () => {
+  test('remembers an accepted drop after its backup is deleted, and still reports later drops', () => {
     const history = new History().run(1, 'monthly', 9).run(1, 'a', 1).run(1, 'a', 1, { bytes: 100_000 })
     history.accept().run(3, 'a', 1, { bytes: 100_000 })
     expect([days(history.series), findSizeDrops(history.series)]).toEqual([[6, 1], []])
@@ -104,7 +104,7 @@ describe('a much smaller backup', () => {
     expect(days(findProtectedBackups(history.series))).toEqual([2, 1])
   })
 
-  test('is any empty backup, but not a small change of small data', () => {
+  test('counts every empty backup as a drop, but ignores small changes in small backups', () => {
     const small = () => new History().run(1, 'a', 1, { bytes: 4000 })
     expect(findSizeDrops(small().run(1, 'a', 1, SMALL).series)).toEqual([])
     expect(days(findProtectedBackups(small().run(2, 'a', 1, { bytes: 3600, empty: true }).series))).toEqual([
@@ -116,7 +116,7 @@ describe('a much smaller backup', () => {
   })
 })
 
-test('a rule tests a database weekly, even if the tested backup is deleted, and again after a failure', () => {
+test('tests a database weekly even if the tested backup is deleted, and retests after a failure', () => {
   const isDue = ({ series }: History, change: Partial<StoredBackup> = {}, everyDays?: number): boolean =>
     series.slice(0, 1).some((copy) => isTestDue({ ...copy, kind: 'postgres', ...change }, series, everyDays))
   const untested = new History().run(1, 'a', 1)
@@ -132,7 +132,7 @@ test('a rule tests a database weekly, even if the tested backup is deleted, and 
   expect(isDue(history.run(1, 'a', 1, result(9, false)).run(1, 'a', 1))).toBe(true)
 })
 
-test('a restore test that does not pass fails the backup and deletes nothing', async () => {
+test('a failed restore test fails the backup and prevents deletion of older backups', async () => {
   const copy = backupAt(timeOf(1), { kind: 'postgres', ruleId: 'a' })
   const prune = vi.fn<ScopedBackups['prune']>(async () => [])
   const tools = toolsWith({ copies: { ...toolsWith({}).copies, prune } })

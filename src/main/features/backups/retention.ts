@@ -57,8 +57,8 @@ export function findSizeDrops(series: Series): SizeDrop[] {
 }
 
 /**
- * Returns the backups that retention must not delete. The last backup before each size drop is protected. If
- * that backup is unusable, the last usable backup is protected too.
+ * Returns the backups that retention must not delete: the last backup before each size drop. If that backup
+ * is damaged or failed a test, the last usable backup before it is protected too.
  */
 export const findProtectedBackups = (series: Series): Set<StoredBackup> =>
   new Set(

@@ -11,7 +11,7 @@ import { findExpiredBackups } from './retention.ts'
 
 interface Deps {
   readonly store: BackupStore
-  /** A function, because the swarm id is known only once the connection is up. */
+  /** Read on each use, because the swarm ID is unknown until the cluster is connected. */
   readonly swarm: () => Swarm
   readonly log: Log
   readonly now?: () => Date

@@ -25,7 +25,7 @@ export const scratchLabels = (paused: readonly string[] = []): Record<string, st
 })
 
 const namePrefix = 'swarmdeck-backup-'
-/** The name prefix lets volume usage checks ignore temporary containers. */
+/** Generates a name for a temporary container. `isScratch` recognizes these containers by the name's prefix. */
 export const scratchName = (): string => namePrefix + randomBytes(6).toString('hex')
 export const isScratch = ({ name }: { readonly name: string }): boolean =>
   name.startsWith(namePrefix) || name.startsWith(MOVE_HELPER_PREFIX)

@@ -49,7 +49,10 @@ const EXIT_UNLESS_EMPTY = [
   'done',
 ].join('\n')
 
-/** Arguments: the share's mount point, the staging folder and the folder for the earlier content. */
+/**
+ * The scripts take three arguments: the share's mount point, the staging folder, and the folder that receives
+ * the old files.
+ */
 export const shareScripts = {
   prepare: [START, 'mkdir -m 700 "$stage"'].join('\n'),
   /** Copies a restored database from the local staging volume to the share. */
@@ -66,7 +69,10 @@ export const shareScripts = {
     'rmdir "$before"; rm "$stage/swapping"; exit 1',
   ].join('\n'),
   checkEmpty: [FUNCTIONS, EXIT_UNLESS_EMPTY].join('\n'),
-  /** Checks the share again, because another client may have written to it while the backup was loading. */
+  /**
+   * Moves the staged backup into an empty share. First checks that the share is still empty, because another
+   * client may have written to it while the backup was loading.
+   */
   fill: [
     START,
     FUNCTIONS,

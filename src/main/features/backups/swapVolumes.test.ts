@@ -16,7 +16,7 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { EXIT_SHARE_HAS_FILES, EXIT_SWAP_INCOMPLETE, shareScripts } from './swapShare.ts'
 import { EXIT_SWAP_NOT_STARTED, describeFileFailure, volumeScripts } from './swapVolumes.ts'
 
-/** A path that ends in a slash is a folder. */
+/** Creates a temporary folder with the given files. A path that ends in a slash creates a subfolder. */
 function folderWith(entries: Record<string, string>, ...args: string[]) {
   const root = mkdtempSync(join(tmpdir(), 'swarmdeck-swap-'))
   onTestFinished(() => rmSync(root, { recursive: true }))
@@ -52,7 +52,7 @@ describe.skipIf(process.platform === 'win32')('swapping local volumes', () => {
     expect(files()).toEqual(swapped)
   })
 
-  it('puts the earlier data back if the backup cannot be moved in', () => {
+  it('moves the old data back if moving the backup into the volume fails', () => {
     const { run, files } = volumes({ ...loaded, 'before/_data/': '' })
     expect(run(failingMove('staging/*', volumeScripts.swap))).toBe(1)
     expect(run(volumeScripts.repair)).toBe(EXIT_SWAP_NOT_STARTED)
@@ -69,7 +69,7 @@ describe.skipIf(process.platform === 'win32')('swapping local volumes', () => {
     expect(files()).toEqual(swapped)
   })
 
-  it('never overwrites or discards a non-empty volume of earlier data', () => {
+  it('never overwrites or removes the volume for the old data if it is not empty', () => {
     const entries = { ...loaded, 'before/_data/file': 'even earlier' }
     const { run, files } = volumes(entries)
     expect([run(volumeScripts.swap), run(volumeScripts.repair)]).toEqual([1, 0])
@@ -111,7 +111,7 @@ describe.skipIf(process.platform === 'win32')('swapping the content of a share',
 
   const staged = { [`${stage}/volume/a`]: 'backup', [`${stage}/volume/z`]: 'backup' }
 
-  it('fills a share that has only entries of the file server', () => {
+  it("treats a share as empty if it contains only the file server's own entries", () => {
     const { run, files } = folderWith({ ...staged, 'lost+found/1': 'kept' }, stage, '')
     expect([run(shareScripts.checkEmpty), run(shareScripts.fill), run(shareScripts.clean)]).toEqual([0, 0, 0])
     expect(files()).toEqual({ a: 'backup', z: 'backup', 'lost+found/1': 'kept' })

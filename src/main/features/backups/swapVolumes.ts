@@ -30,7 +30,7 @@ export const volumeScripts = {
   swap: [
     START,
     '[ -d "$staged" ] && [ -d "$target" ] || exit 1',
-    // rmdir refuses a folder that has any content.
+    // `rmdir` fails on a folder that is not empty, so existing data is never overwritten.
     'if [ -n "$before" ]; then rmdir "$before" && mv "$target" "$before"; else rmdir "$target"; fi || exit 1',
     'mv "$staged" "$target" && exit 0',
     '[ -e "$target" ] || [ -z "$before" ] || mv "$before" "$target"',
@@ -88,7 +88,10 @@ export function describeFileFailure({ status, output }: ScriptResult): string {
   return [...new Set(output.match(SYSTEM_REASONS))].join('; ') || `status ${status}`
 }
 
-/** Runs a script as root in a container without a network. Errors: `image.unresolved`, Docker API errors. */
+/**
+ * Runs a script as root in a container without a network. Throws `image.unresolved` if the image cannot be
+ * pulled. Docker API errors are passed on.
+ */
 export async function runScript(
   { host, image, logins, volume }: ScriptJob,
   command: readonly [script: string, ...args: string[]],

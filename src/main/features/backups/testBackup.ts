@@ -1,4 +1,4 @@
-// Tests a restore: loads the backup into a scratch container and records the result in its manifest.
+// Tests a restore: loads the backup into a temporary container and records the result in its manifest.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -22,7 +22,7 @@ interface TestPlan extends LoadSource {
   readonly node: SwarmNode
 }
 
-/** Prefers the node that the backup came from, because that node has the image. */
+/** Finds the backup and a node to test it on. Prefers the node that was backed up, which already has the image. */
 export async function planTest(
   { destination, copy: path, name }: Omit<TestAction, 'kind'>,
   { engine, tools, signal }: Pick<ActionContext<BackupTools>, 'engine' | 'tools' | 'signal'>,
@@ -98,7 +98,7 @@ export async function* runTest(
   }
 }
 
-/** Errors: `backup.notFound`, destination errors. */
+/** Throws `backup.notFound` if the backup does not exist. Errors from the destination are passed on. */
 export async function testBackup(
   action: TestAction,
   context: ActionContext<BackupTools>,

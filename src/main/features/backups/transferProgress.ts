@@ -9,7 +9,7 @@ const REPORT_INTERVAL_MS = 1000
 export interface TransferProgress {
   /** Passes the data through in large chunks and counts its bytes. */
   readonly count: (data: AsyncIterable<Uint8Array>) => AsyncGenerator<Uint8Array>
-  /** Counts bytes that do not pass through `count`. */
+  /** Adds to the byte total, for data that is not streamed through `count`. */
   readonly add: (bytes: number) => void
   /** Overrides the progress text. Null restores the default. */
   readonly setStatus: (label: string | null) => void

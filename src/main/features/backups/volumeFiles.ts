@@ -1,4 +1,5 @@
-// Reads and writes a volume's files as a tar archive. The container that mounts the volume never starts, so any image works.
+// Reads and writes a volume's files as a tar archive, through a helper container that mounts the volume. The
+// container is never started, so it can use any image.
 import { Readable } from 'node:stream'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
@@ -17,9 +18,7 @@ import { compressStream, gunzipStream, batchChunks, inspectZstdStream } from './
 import { pauseContainer, unpauseContainer, scratchLabels, scratchName } from './scratchContainers.ts'
 import { describeFileFailure } from './swapVolumes.ts'
 
-/**
- * Archives include the volume's top folder to keep its owner and mode, which PostgreSQL checks.
- */
+/** The archive includes the volume's root folder, because PostgreSQL checks that folder's owner and mode. */
 const ARCHIVE_ROOT = 'volume'
 const REMOVE_TIMEOUT_MS = 20_000
 const UNPAUSE_TIMEOUT_MS = 15 * 60_000
@@ -31,7 +30,7 @@ interface ReadOptions {
   /** IDs of the containers to pause during the read. */
   readonly paused: readonly string[]
   readonly logins: RegistryAuthProvider
-  /** Reports progress while the connection is down and containers are still paused. */
+  /** Shows a message to the user if the containers cannot be unpaused yet, for example after a lost connection. */
   readonly setStatus: (detail: string) => void
   /** Receives the IDs of the containers that may be paused, each time that list changes. */
   readonly onPaused: (ids: readonly string[]) => void
@@ -46,7 +45,7 @@ interface ArchiveOptions {
 
 /**
  * Yields the output of `read` while a helper container mounts the volume and the given containers are paused.
- * Errors: `engine.notFound` if there is no such volume.
+ * Throws `engine.notFound` if the volume does not exist.
  */
 export async function* withMountedVolume(
   host: Host,
@@ -72,7 +71,10 @@ export async function* withMountedVolume(
   }
 }
 
-/** Yields the archive, compressed with zstd. Errors: `engine.conflict` if it is incomplete because files changed. */
+/**
+ * Yields the volume's files as a zstd-compressed tar archive. Throws `engine.conflict` if the archive is
+ * incomplete because files changed during the read.
+ */
 export async function* readArchive(
   engine: Engine,
   helperId: string,
@@ -95,8 +97,8 @@ export async function* readArchive(
   let hasOutput = false
   if (compressor !== null) {
     const command = `docker cp ${shellQuote(`${helperId}:/${ARCHIVE_ROOT}`)} -`
-    // If the Docker CLI fails immediately, the compressor still writes an empty frame. Batching buffers that
-    // frame, so the error is thrown before any output is yielded.
+    // The fallback below is possible only if nothing has been yielded. If the Docker CLI fails immediately,
+    // the compressor still writes a few bytes. Batching holds those bytes back until the error is thrown.
     const packed = batchChunks(compressOnNode(compressor, command, signal))
     try {
       for await (const chunk of compressor.format === 'zstd'
@@ -169,7 +171,7 @@ const TAR_BLOCK_BYTES = 512
 /** A tar archive ends with two empty blocks. */
 const TAR_END_BYTES = 2 * TAR_BLOCK_BYTES
 
-/** @param volume null to write into the temporary container itself */
+/** Extracts a tar archive into a volume. If `volume` is null, the files are extracted and then discarded. */
 export async function writeFiles(
   engine: Engine,
   volume: string | null,
@@ -188,7 +190,7 @@ export async function writeFiles(
   }
 }
 
-/** PUT /containers/{id}/archive. Rethrows errors from `data` and from Docker. */
+/** Extracts a tar archive into a container. Errors from `data` and from Docker are passed on. */
 export async function putFiles(
   engine: Engine,
   {
@@ -257,7 +259,7 @@ export async function createHelperContainer(
 
 const imageRecord = z.object({ Id: z.string(), RepoTags: list(z.string()), Size: numberOrZero })
 
-/** The node's smallest image, or BusyBox if it has none. */
+/** Returns the node's smallest image, or BusyBox if the node has no images. */
 async function pickHelperImage(engine: Engine, signal: AbortSignal): Promise<string> {
   const about = 'the images'
   const images = parseList(await requestJson(engine, { path: '/images/json', about }, signal), about)

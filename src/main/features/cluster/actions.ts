@@ -1,5 +1,5 @@
-// Actions on the swarm itself. None of them can rely on the live cluster state, because the node may be locked,
-// without quorum or not in a swarm.
+// Actions on the swarm itself. They cannot assume that the cluster state is available, because the node may
+// be locked, have no quorum or not be in a swarm.
 import { rotateUnlockKey, setAutolock } from './autolockAction.ts'
 import { backupPreview } from './backupPreview.ts'
 import { backUp } from './backupSwarm.ts'

@@ -19,11 +19,14 @@ const rule = ({ told, now }: Addresses): string =>
     `-j DNAT --to-destination ${now}`,
   ].join(' ')
 
-/** The command as the user would type it. */
+/** Formats the iptables command for display. It is not executed. */
 export const redirectCommand = (verb: 'open' | 'close', addresses: Addresses): string =>
   `${iptablesBinary(addresses.told)} -t nat ${verb === 'open' ? '-I' : '-D'} ${rule(addresses)}`
 
-/** Idempotent. The addresses are inserted unescaped, so they must be validated IP addresses with ports. */
+/**
+ * Returns a script that adds the redirect unless it already exists. The addresses are not escaped, so the
+ * caller must validate them as IP addresses with ports.
+ */
 export function addRedirectScript(addresses: Addresses): string {
   const tool = `${iptablesBinary(addresses.told)} -w -t nat`
   const ruleSpec = rule(addresses)

@@ -29,7 +29,7 @@ export async function setAutolock(
     signal,
   )
   const wasOn = isAutolocked(before)
-  // Turning autolock on generates a new key. As with a rotation, it replaces a previously saved key.
+  // Turning autolock on generates a new key. If Swarmdeck still has an older key saved, save the new key too.
   const replacesSavedKey = !wasOn && unlockKeys.current(before.ID) !== null
   const message = action.on
     ? action.keepKey || replacesSavedKey
@@ -79,7 +79,7 @@ export const autolockOffError = (): AppError =>
     hint: 'Turn autolock on first.',
   })
 
-/** Unreachable managers miss a key change, so they still need the old unlock key when they return. */
+/** Lists the managers that would miss a key change. They still need the old unlock key when they come back. */
 export const unreachableManagers = (nodes: readonly SwarmNode[]): string[] =>
   nodes.filter((node) => node.manager !== null && !isAvailableManager(node)).map(({ hostname }) => hostname)
 
@@ -112,7 +112,10 @@ async function releaseKey(
   return null
 }
 
-/** The swarm has already been updated, so a failure to save the unlock key is only a warning. */
+/**
+ * Saves the unlock key and returns a message for the user. A failure is reported in that message instead of
+ * being thrown, because the swarm has already been updated.
+ */
 async function saveKey(
   engine: Engine,
   unlockKeys: ClusterTools['unlockKeys'],

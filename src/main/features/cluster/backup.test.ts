@@ -49,7 +49,7 @@ it('rejects a second backup of the same swarm from any connection until the firs
     message: expect.stringContaining('already in progress on node1'),
   }
   await expect(backUp('two')).rejects.toMatchObject(expectedError)
-  // A backup that was accepted at the same time must not stop Docker either.
+  // A second backup that passed validation before the first one started must fail at its first step.
   await expect(startSteps(late).next()).rejects.toMatchObject(expectedError)
   await first.return?.()
   await expect(backUp('two')).resolves.toBeDefined()

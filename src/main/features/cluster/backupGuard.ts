@@ -11,7 +11,7 @@ export interface RemainingQuorum {
   readonly holds: boolean
 }
 
-/** The stopped node still counts toward the total number of managers. */
+/** Computes the quorum while node `id` is stopped. That node still counts toward the total number of managers. */
 export function quorumWithout(nodes: Iterable<SwarmNode>, id: string): RemainingQuorum {
   const all = [...nodes]
   const { managers, needed } = quorumOf(all)
@@ -19,7 +19,10 @@ export function quorumWithout(nodes: Iterable<SwarmNode>, id: string): Remaining
   return { managers, answering, needed, holds: answering >= needed }
 }
 
-/** Throws `input.invalid`, `engine.conflict` or `swarm.quorumAtRisk`. */
+/**
+ * Throws `input.invalid` for a worker and `engine.conflict` for an unreachable manager. Throws
+ * `swarm.quorumAtRisk` if stopping the manager would break quorum and the user has not consented.
+ */
 export function assertCanBackUp(node: SwarmNode, remaining: RemainingQuorum, consent: boolean): void {
   const { hostname: name } = node
   if (node.manager === null) {
@@ -40,7 +43,7 @@ export function assertCanBackUp(node: SwarmNode, remaining: RemainingQuorum, con
       ? `${name} is the only manager, so the swarm cannot be changed while Docker is stopped.`
       : `Without ${name}, ${remaining.answering} of ${remaining.managers} managers are reachable, and quorum requires ${remaining.needed}.`,
     {
-      hint: 'Add managers or bring them back online first, or set “consent” to true to accept that the swarm cannot be changed for a few seconds.',
+      hint: 'Add managers or bring them back online first. To back up anyway, set “consent” to true. The swarm then cannot be changed for a few seconds.',
       details: { ...remaining },
     },
   )

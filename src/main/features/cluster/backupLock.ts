@@ -10,11 +10,11 @@ export function assertNoBackupRunning(swarmId: string): void {
   const name = inProgress.get(swarmId)
   if (name === undefined) return
   throw new AppError('engine.conflict', `A backup of this swarm is already in progress on ${name}.`, {
-    hint: 'Stopping two managers at once could lose quorum. Wait for that backup to finish, then try again.',
+    hint: 'Stopping two managers at once could break quorum. Wait for that backup to finish, then try again.',
   })
 }
 
-/** Throws `engine.conflict` if the lock is taken. */
+/** Runs `steps` while holding the swarm's backup lock. Throws `engine.conflict` if another backup holds it. */
 export async function* withBackupLock<T>(
   swarmId: string,
   name: string,

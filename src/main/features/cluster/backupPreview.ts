@@ -18,8 +18,8 @@ import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import { isAutolocked, readSwarm } from './rawSwarm.ts'
 
 /**
- * Throws the same errors as the action.
- * @param tools needed to list containers on any node other than the connected one
+ * Throws the same errors as running the backup. Without `tools`, the preview can list standalone containers
+ * only on the node that Swarmdeck is connected to.
  */
 export async function backupPreview(
   engine: Engine,
@@ -124,7 +124,7 @@ function taskConsequence(tasks: number, singleReplicaCount: number, name: string
 const autolockConsequences = (name: string): Consequence[] => [
   consequence(
     'warn',
-    `${name} restarts locked, and Swarmdeck unlocks it immediately.`,
+    `${name} is locked after the restart, and Swarmdeck unlocks it immediately.`,
     'If Swarmdeck exits before then, unlock the node manually.',
   ),
   consequence(

@@ -31,7 +31,7 @@ export interface BackupContext {
   readonly node: SwarmNode
   readonly swarmId: string
   readonly autolock: boolean
-  /** Unlocks the node after Docker restarts. Empty if autolock is off. */
+  /** The unlock key, which is needed after Docker restarts. Empty if autolock is off. */
   readonly key: string
   readonly consent: boolean
 }
@@ -175,7 +175,7 @@ export function backupSteps(
         : { state: 'skipped', detail: 'The files are deleted automatically within 15 minutes' }
     },
   }
-  // Runs last, after the backup is saved. Needed only with autolock, because unlocking can break overlay networks.
+  // Unlocking a manager can break its overlay networks. With autolock, a final step checks and repairs them.
   const overlays = createOverlayRepair({
     name,
     host,
@@ -223,13 +223,13 @@ export function backupSteps(
     },
   }
 
-  /** Probes the managers directly, because another process may have just stopped one. */
+  /** Queries each manager directly, because the node list can still show a manager that was just stopped as up. */
   async function readRemainingQuorum(tools: StepTools, signal: AbortSignal): Promise<RemainingQuorum> {
     const nodes = await listNodes(await tools.engine(signal), signal)
     return quorumWithout(await probeManagers(nodes, node.id, { nodeHost }, signal), node.id)
   }
 
-  /** Waits for a job phase. No cleanup is needed on failure, because the job restarts Docker itself. */
+  /** Waits until the job on the node reaches a phase. If the job fails, it restarts Docker without our help. */
   async function* waitForPhase(
     until: 'changing' | 'starting',
     detail: string,

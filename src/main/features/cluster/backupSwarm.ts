@@ -20,7 +20,7 @@ export async function backUp(
   tools: ClusterTools,
   signal: AbortSignal,
 ): Promise<AcceptedAction> {
-  // Load the cluster state too, because node connections are derived from it.
+  // Wait for the cluster state too, because the steps need it to connect to the node.
   const [, node, nodes, swarm] = await Promise.all([
     tools.clusterState(signal),
     getNode(engine, action.node, signal),
@@ -30,8 +30,7 @@ export async function backUp(
   assertNoBackupRunning(swarm.ID)
   assertCanBackUp(node, quorumWithout(nodes, node.id), action.consent)
   const autolock = isAutolocked(swarm)
-  // With autolock, the manager is locked after Docker restarts, so read the unlock key first. The key is held
-  // only in memory.
+  // With autolock, the manager is locked after Docker restarts, so read the unlock key beforehand.
   const key = autolock ? await readUnlockKey(engine, signal) : ''
   const { steps, closing, leftovers } = backupSteps(
     { node, swarmId: swarm.ID, autolock, key, consent: action.consent },

@@ -7,7 +7,7 @@ export interface ClusterTools extends ActionTools {
   readonly unlockKeys: UnlockKeys
   readonly backups: Backups
   readonly backupKeys: BackupKeys
-  /** Finds another manager that sees a leader. Takes up to 15 seconds. */
+  /** Finds another manager that reports a swarm leader, which shows that quorum exists. Takes up to 15 seconds. */
   findManagerWithLeader(engine: Engine, signal: AbortSignal): Promise<string | null>
   /**
    * Other saved connections whose last known swarm ID is `swarmId`. After a restore, two swarms can have the same ID.

@@ -7,7 +7,7 @@ import { forceNewSteps } from './forceNewSteps.ts'
 import { readSurvivor, type ForceNewAction } from './survivingManager.ts'
 import type { ClusterTools } from './clusterTools.ts'
 
-/** Throws the errors of `readSurvivor`. */
+/** Errors from `readSurvivor`, which checks that this manager can force a new cluster, are passed on. */
 export async function forceNew(
   engine: Engine,
   action: ForceNewAction,

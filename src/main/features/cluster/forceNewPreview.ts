@@ -8,7 +8,7 @@ import { readSurvivor, type ForceNewAction } from './survivingManager.ts'
 import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import type { ClusterTools } from './clusterTools.ts'
 
-/** Throws the same errors as the action. */
+/** Throws the same errors as forcing the new cluster. */
 export async function forceNewPreview(
   engine: Engine,
   action: ForceNewAction,
@@ -58,8 +58,8 @@ export async function forceNewPreview(
         ? [
             consequence(
               'warn',
-              `Docker on ${name} restarts outside the swarm.`,
-              'Its certificate has expired, and Docker issues a new one only for a new cluster. If the node does not become the leader, the change is rolled back.',
+              `Docker on ${name} restarts without rejoining the swarm.`,
+              'The node’s certificate has expired, and Docker issues a new one only for a new cluster. If the node does not become the leader, the change is rolled back.',
             ),
           ]
         : []),

@@ -1,5 +1,6 @@
-// The steps that force a new cluster. With autolock, the node key is decrypted while Docker is stopped and is
-// always encrypted again. If the node certificate has expired, Docker is first restarted outside the swarm.
+// The steps that force a new cluster. With autolock, the node's TLS key is decrypted first and always
+// encrypted again afterward. If the node's certificate has expired, Docker is first restarted with swarm mode
+// inactive.
 import { AppError } from '../../../shared/errors.ts'
 import type { Shell } from '../../core/hosts/host.ts'
 import { OfflineJob } from './raftState/offlineJob.ts'
@@ -22,7 +23,7 @@ import {
 import { waitForKeyEncryption } from './waitForKeyEncryption.ts'
 import type { SurvivingManager } from './survivingManager.ts'
 
-/** Without quorum, Docker takes about 30 s to respond at all. */
+/** A manager without quorum takes about 30 s to respond after Docker starts. */
 const START_TIMEOUT_MS = 3 * 60_000
 
 /** Keeps the previous listen and advertise addresses unless a different address is requested. */
@@ -86,8 +87,8 @@ export function forceNewSteps(
     async *run(tools, signal) {
       const engine = (each: AbortSignal) => tools.engine(each)
       if (isPrepared) {
-        // Commit the job first, which disables its automatic rollback. Swarm encrypts the node key again once the
-        // node is the leader. After that, a rollback must not restore the old key file.
+        // Disable the job's automatic rollback before forcing the cluster. Swarm encrypts the node key again
+        // when the node becomes the leader, and a later rollback would overwrite that key with the old file.
         const committed = yield* job.commit(signal)
         if (committed.kind === 'running') {
           isPrepared = false

@@ -8,7 +8,10 @@ import { alreadyInSwarmError } from './joinAction.ts'
 
 export type InitAction = ActionOf<'swarm.init'>
 
-/** The result omits the unlock key, which clients request separately. Throws `swarm.already`. */
+/**
+ * Throws `swarm.already` if the node is already in a swarm. The result never contains the unlock key. Clients
+ * fetch the key with a separate request.
+ */
 export async function createSwarm(
   engine: Engine,
   action: InitAction,

@@ -18,7 +18,7 @@ export const outsideSwarmDetail = 'Docker is running outside the swarm; its swar
 export const isOutsideSwarmDetail = (detail: string): boolean =>
   detail === outsideSwarmDetail || detail === 'Its engine runs in no swarm yet, with all it knew on its disk'
 
-/** @param folder the location of the state that the restore replaced, or null if there was none */
+/** @param folder where the restore moved the node's previous swarm data, or null if the node had none */
 export const replacedDetail = (folder: string | null): string =>
   folder === null ? 'The node had no previous swarm data' : `The previous swarm data was moved to ${folder}`
 

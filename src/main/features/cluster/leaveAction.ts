@@ -27,7 +27,7 @@ export type LeaveImpact =
       readonly managers: number
       readonly needed: number
     }
-  /** The manager is locked or the swarm has no leader. */
+  /** The impact cannot be determined, because the manager is locked or the swarm has no leader. */
   | { readonly kind: 'unknown' }
 
 export const losesQuorum = (impact: LeaveImpact): boolean => impact.kind === 'manager' && !impact.quorum
@@ -35,7 +35,10 @@ export const losesQuorum = (impact: LeaveImpact): boolean => impact.kind === 'ma
 export const requiresTypedName = (impact: LeaveImpact): boolean =>
   impact.kind === 'swarm' || impact.kind === 'unknown' || losesQuorum(impact)
 
-/** A manager that leaves without being demoted still counts toward the total number of managers. */
+/**
+ * Determines how the swarm is affected if this node leaves. A manager that leaves without being demoted still
+ * counts toward the total number of managers, so the quorum size does not shrink.
+ */
 export async function readLeaveImpact(
   engine: Engine,
   membership: SwarmMembership,
@@ -62,9 +65,9 @@ export function computeLeaveImpact(nodes: readonly SwarmNode[], leaving: string 
 }
 
 /**
- * After the node leaves, the swarm still lists it as down. Throws `swarm.none`. Without `force`, also throws
- * `swarm.lastManager`, `swarm.quorumAtRisk` or `swarm.locked`. UI callers get `input.invalid` if the user had to
- * type a name to confirm and did not.
+ * Leaves the swarm, which then lists the node as down. Throws `swarm.none` if the node is not in a swarm.
+ * For a manager without `force`, throws `swarm.lastManager`, `swarm.quorumAtRisk` or `swarm.locked`. Throws
+ * `input.invalid` if the user had to type the cluster name to confirm and did not.
  */
 export async function runLeave(
   engine: Engine,
@@ -160,7 +163,7 @@ export function assertSafeToLeave({ name, state }: SwarmMembership, impact: Leav
       throw new AppError(
         'swarm.quorumAtRisk',
         quorum
-          ? `${name} is a manager. After leaving, it would still count as one of ${managers} managers, but offline.`
+          ? `${name} is a manager. If it leaves, the swarm still counts it as one of ${managers} managers and treats it as offline.`
           : `${name} is a manager. Without it, ${left} of ${managers} managers are reachable, and quorum requires ${needed}.`,
         {
           details: { ...forcible, left, managers, needed },

@@ -20,7 +20,10 @@ import {
 } from './leaveAction.ts'
 import type { PreviewBody } from '../../core/actions/defineAction.ts'
 
-/** Throws the same errors as the action. Shows less detail on a worker or locked manager, or if there is no leader. */
+/**
+ * Throws the same errors as leaving the swarm. The preview has less detail if the nodes cannot be listed: on a
+ * worker, on a locked manager, or if the swarm has no leader.
+ */
 export async function leavePreview(
   engine: Engine,
   getState: () => Promise<ClusterState>,
@@ -142,7 +145,7 @@ async function deletedObjectConsequences(
           consequence(
             'bad',
             `${pluralize(services, 'service')} ${services === 1 ? 'is' : 'are'} deleted.`,
-            `${pluralize(tasks, 'task')} across all nodes. The service definitions exist only in the swarm.`,
+            `This affects ${pluralize(tasks, 'task')} across all nodes. The service definitions exist only in the swarm.`,
           ),
         ]),
     ...(objects.length === 0
@@ -151,7 +154,7 @@ async function deletedObjectConsequences(
           consequence(
             'bad',
             `${formatList(objects)} ${secrets + configs + networks === 1 ? 'is' : 'are'} deleted.`,
-            secrets === 0 ? '' : 'Secret values cannot be exported first.',
+            secrets === 0 ? '' : 'Docker provides no way to export secret values beforehand.',
           ),
         ]),
   ]

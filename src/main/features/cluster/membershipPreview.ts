@@ -15,7 +15,7 @@ import { assertNotRedacted } from '../../core/docker/redactSecrets.ts'
 const machineRecord = z.object({ LiveRestoreEnabled: flag, ContainersRunning: numberOrZero })
 const withPort = (address: string): string => (/:\d+$/.test(address) ? address : `${address}:2377`)
 
-/** Throws `swarm.already`, or `engine.invalid` if live-restore is on. */
+/** Throws `swarm.already` if the node is in a swarm, or `engine.invalid` if Docker's live-restore option is on. */
 export async function initPreview(
   engine: Engine,
   action: InitAction,
@@ -67,7 +67,10 @@ export async function initPreview(
   }
 }
 
-/** Throws `swarm.already`, `engine.invalid`, or `input.invalid` for a masked token. */
+/**
+ * Throws `swarm.already` if the node is in a swarm, `engine.invalid` if Docker's live-restore option is on,
+ * or `input.invalid` if the join token is a masked placeholder.
+ */
 export async function joinPreview(
   engine: Engine,
   action: JoinAction,

@@ -22,7 +22,7 @@ export interface NewClusterOptions {
   readonly listen?: string
   readonly dataPath?: string
   readonly autolock: boolean
-  /** True if Docker was started outside the swarm, with the old state still on disk. */
+  /** True if Docker was started with swarm mode inactive, while the old swarm data is still on disk. */
   readonly outside?: boolean
 }
 
@@ -154,10 +154,11 @@ export async function* waitForLeadership(
 }
 
 /**
- * Nodes with valid certificates reconnect automatically if this node still has the address that they know.
- * @param known whether this node kept its address
- * @param expired whether this node's certificate had expired
- * @param join this node's `host:2377`
+ * Tells the user how the other nodes get back into the swarm. They reconnect automatically if their
+ * certificates are valid and this manager's address has not changed.
+ * @param known whether this manager still has the address that the other nodes know
+ * @param expired whether this manager's certificate had expired
+ * @param join the address at which nodes join this manager, such as `10.0.0.11:2377`
  */
 export function describeRejoinSteps(
   others: readonly SwarmNode[],
@@ -170,7 +171,7 @@ export function describeRejoinSteps(
     ]
   }
   const reason = known
-    ? 'The other nodes’ certificates may also have expired without a leader. Any node that does not reconnect must leave and rejoin:'
+    ? 'The other nodes’ certificates may also have expired while the swarm had no leader. Any node that does not reconnect must leave and rejoin:'
     : 'The other nodes still use the old address, so each must leave and rejoin:'
   return [
     reason,
@@ -178,7 +179,7 @@ export function describeRejoinSteps(
       const where = address === '' || address === '0.0.0.0' ? hostname : `${hostname} (${address})`
       return `${where}: docker swarm leave --force, then ${joinCommand(maskedToken, join)}`
     }),
-    'They rejoin with new IDs. Afterward, remove their old entries with docker node rm --force on this node.',
+    'The nodes rejoin with new IDs. Afterward, remove their old entries with docker node rm --force on this node.',
   ]
 }
 
@@ -192,11 +193,10 @@ export const describeTestRestore = (name: string, reportedBy: string): string[] 
 ]
 
 /**
- * Restoring on another server does not update the manager's address in the Raft state. A joining manager is
- * sent to the old address, and the swarm loses quorum. The address is updated only if the restored manager is
- * demoted and promoted again.
- * @param known the address in the Raft state
- * @returns no lines if the addresses match
+ * Returns instructions for updating the address of a manager that was restored on another server, or an empty
+ * list if the address is unchanged. The Raft state still contains the old address (`known`). A manager that
+ * joins is sent to that address, and the swarm loses quorum. Docker updates the address only if the restored
+ * manager is demoted and promoted again.
  */
 export function describeOldAddressFix(name: string, known: string, advertise: string): string[] {
   const old = hostOf(known)

@@ -1,4 +1,5 @@
-// Unlocking a manager can break its overlay networking (a Docker bug). This step restarts Docker until it works.
+// Because of a Docker bug, unlocking a manager can break its overlay networking. This step restarts Docker,
+// up to `MAX_DOCKER_RESTARTS` times, until overlay networking works.
 import { AppError } from '../../../shared/errors.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { OfflineJob } from './raftState/offlineJob.ts'
@@ -15,7 +16,7 @@ import { restart } from './restartEngine.ts'
 interface OverlayRepairOptions {
   readonly name: string
   readonly host: (signal: AbortSignal) => Promise<Host>
-  /** Returns null if Docker was never stopped, which skips the step. */
+  /** Returns the node's details if an earlier step stopped Docker. If it returns null, the repair is skipped. */
   readonly stopped: () => RaftMachine | null
   /** Whether the swarm can tolerate another restart of this manager. */
   readonly mayStop: (tools: StepTools, signal: AbortSignal) => Promise<boolean>
@@ -24,7 +25,7 @@ interface OverlayRepairOptions {
 const REJOIN_TIMEOUT_MS = 3 * 60_000
 const RESTART_TIMEOUT_MS = 10 * 60_000
 
-/** `pendingMessage` returns a message if Docker may still be stopped, and null otherwise. */
+/** Creates the repair step. The returned `pendingMessage` gives a warning while Docker may still be stopped. */
 export function createOverlayRepair({ name, host, stopped, mayStop }: OverlayRepairOptions): {
   readonly step: Step
   readonly pendingMessage: () => string | null
@@ -64,7 +65,7 @@ export function createOverlayRepair({ name, host, stopped, mayStop }: OverlayRep
   async function* restartAndUnlock(machine: RaftMachine): AsyncGenerator<StepProgress> {
     const signal = AbortSignal.timeout(RESTART_TIMEOUT_MS)
     const docker = await engine(signal)
-    // The key may have been rotated, or the manager demoted, since the first restart.
+    // Read the role and the unlock key again, because either may have changed since the first restart.
     const { manager } = await readMembership(docker, signal)
     const key = manager ? await readUnlockKey(docker, signal) : ''
     let failure: unknown = null

@@ -50,7 +50,7 @@ export interface Rotations {
 
 const MAX_ATTEMPTS = 6
 
-/** Throws `swarm.*`. */
+/** Throws a `swarm.*` error if the node is locked or not a manager, or if the swarm has no leader. */
 export async function readSwarm(engine: Engine, signal: AbortSignal): Promise<RawSwarm> {
   const response = await requestJson(engine, { path: '/swarm', about: 'the swarm' }, signal)
   const parsed = rawSwarm.safeParse(response)
@@ -59,8 +59,8 @@ export async function readSwarm(engine: Engine, signal: AbortSignal): Promise<Ra
 }
 
 /**
- * `apply` returns the complete new spec and is called again on each retry. Returns the swarm as it was before
- * the update. Throws `engine.conflict` if every attempt conflicts.
+ * Updates the swarm spec and returns the swarm as it was before the update. `apply` must return the complete
+ * new spec, and is called again after each version conflict. Throws `engine.conflict` if every attempt conflicts.
  */
 export async function changeSwarm(
   engine: Engine,

@@ -14,7 +14,7 @@ const never = new AbortController().signal
 const newAddress = '10.0.0.4'
 const renewal = { kind: 'swarm.renewAddress', node: 'node1' } as const
 
-/** node1 was restored from 10.0.0.1. If `worker` is true, the swarm has one other node. */
+/** Creates a swarm whose manager was restored from a server at 10.0.0.1. Adds a worker if `worker` is true. */
 async function restored(worker: boolean) {
   const on = await fakeSwarm({ nodes: [rawNode('node1', 'leader'), ...(worker ? [rawNode('node2')] : [])] })
   swarm = on
@@ -60,7 +60,7 @@ async function runSteps(
 }
 const roles = ({ nodes }: FakeSwarm): string[] => [...nodes.values()].map(({ Spec }) => Spec.Role)
 
-it('demotes and promotes the manager through a temporarily promoted worker with a redirect', async () => {
+it('temporarily promotes a worker, adds a redirect, then demotes and promotes the manager', async () => {
   const fixture = await restored(true)
   const last = await runSteps(fixture)
   expect(last).toMatchObject({

@@ -1,4 +1,5 @@
-// Picks the node that helps update a manager's address: another manager, or a temporarily promoted worker.
+// Updating a manager's address means demoting and promoting it, so a second node must manage the swarm in the
+// meantime. This module picks that helper node: another manager, or a temporarily promoted worker.
 import { isIP } from 'node:net'
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'

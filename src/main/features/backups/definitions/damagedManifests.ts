@@ -1,4 +1,5 @@
-// Finds the cluster definitions that cannot be listed, so that their destination can report them.
+// Finds cluster definitions with a damaged manifest. They do not appear in the list of backups, so they are
+// reported as a problem of their backup destination instead.
 import { AppError } from '../../../../shared/errors.ts'
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
 import type { BackupStorage, StoredFile } from '../storage/storage.ts'
@@ -7,7 +8,10 @@ import { isDefinitionPath } from './definitionPaths.ts'
 
 const PARALLEL_READS = 8
 
-/** The returned function reads an intact manifest again only after the file has changed. */
+/**
+ * Creates a function that returns the paths of the damaged manifests. The function remembers which manifests
+ * were intact, and reads them again only if their file has changed.
+ */
 export function createDamagedManifestFinder() {
   const intactByDestination = new Map<string, ReadonlySet<string>>()
   return async (

@@ -3,8 +3,8 @@
 import type { DefinitionManifest } from '../../../../shared/model/definitionManifest.ts'
 
 /**
- * A series consists of the definitions with the same swarm, stack and rule. Retention applies to each series
- * separately. Definitions in a series share their image archives.
+ * A series is all cluster definitions that were saved for the same swarm, stack and backup rule. Retention
+ * applies to each series separately. Definitions in a series share their image archives.
  */
 export type Series = Pick<DefinitionManifest, 'swarmId' | 'stack' | 'ruleId'>
 

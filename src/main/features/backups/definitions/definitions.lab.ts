@@ -124,7 +124,7 @@ test.skipIf(!hasLab)('a full backup holds everything for a rebuild', { timeout: 
     true,
   )
 
-  // The next backup reuses the image, and pruning the first definition keeps it.
+  // The next backup must reuse the image archive. Deleting the first definition must not delete that archive.
   const { mtimeMs } = statSync(imageFile)
   await succeed({ ...backup, keep: { copies: 1 } })
   expect(statSync(imageFile).mtimeMs).toBe(mtimeMs)

@@ -136,7 +136,7 @@ test(
       field: 'passphrase',
     })
 
-    // Earlier releases read and delete only the files that match these two patterns.
+    // Older Swarmdeck releases delete files that match these two patterns, so definition files must not match.
     const files = [kept.path, contentPath(kept.path)]
     expect(files.filter((path) => isManifestPath(path) || isDataPath(path))).toEqual([])
 

@@ -23,7 +23,7 @@ const backupOf = (name: string, node: string): StoredBackup => ({
   path: `${name}@${node}`,
 })
 
-test('data that failed or is on a lost node counts as missing, and is linked to its last backup', () => {
+test('reports data as missing and uses its last backup if the new backup failed or the node is lost', () => {
   const services = [service('web', ['uploads:/data']), service('wiki', ['pages:/data'], { running: 0 })]
   const cluster = inventory(services, [volume('uploads', 'node1', ['web'])], { down: 'node2' })
   const { data, gaps } = linkData({

@@ -12,7 +12,7 @@ import { missing, note } from './findGaps.ts'
 
 interface LinkInput {
   readonly plan: BackupPlan
-  /** The services of the definition. */
+  /** The services that the cluster definition includes. */
   readonly services: readonly Service[]
   readonly nodes: readonly Pick<SwarmNode, 'id' | 'hostname'>[]
   /** The paths of the backups that this run has written. */
@@ -22,8 +22,8 @@ interface LinkInput {
 }
 
 /**
- * Adds references to the data backups to a cluster definition. If a volume or database could not be backed
- * up this time, its most recent earlier backup is used. The item is still reported as missing.
+ * Chooses the backup that a cluster definition references for each volume and database. If the new backup
+ * failed, the most recent earlier backup is referenced instead, but the data is still reported as missing.
  */
 export function linkData({
   plan,
@@ -39,7 +39,7 @@ export function linkData({
   const data: SavedData[] = []
   const gaps = [
     ...plan.excluded.map((name) =>
-      note('data', name, `${name} is excluded by label.`, 'It is empty after a restore.'),
+      note('data', name, `${name} is excluded by label.`, 'A restore does not bring back its data.'),
     ),
     // Rebuilding the cluster does not require anonymous volumes, because their data is lost whenever a task is
     // replaced anyway.
@@ -73,7 +73,7 @@ export function linkData({
         : `The last backup is from ${formatUtcTime(backup.createdAt)}.`
     gaps.push(missing('data', name, `The backup of ${name} failed.`, hint))
   }
-  // The plan cannot list the data of an unreachable node, but earlier backups can.
+  // The volumes of an unreachable node are not in the backup plan, so look for them in earlier backups.
   const unread = plan.items.filter((item) => item.kind === 'missing')
   for (const [dataId, [backup]] of byDataId) {
     if (backup === undefined || data.some((each) => each.dataId === dataId)) continue

@@ -1,4 +1,4 @@
-// The lines about the cluster definition in a backup's preview.
+// Builds the part of a backup's preview that describes the cluster definition.
 import { retentionPolicy } from '../../../../shared/model/backup.ts'
 import type { Consequence } from '../../../../shared/model/operation.ts'
 import { consequence } from '../../../core/actions/consequence.ts'
@@ -28,22 +28,26 @@ export function describeDefinition(
   return [
     consequence(
       'ok',
-      'The cluster definition is saved, encrypted.',
-      'It holds services, networks, configs, node labels, stack files, variables and rules for a rebuild.',
+      'An encrypted backup of the cluster definition is saved.',
+      'It contains the services, networks, configs, node labels, stack files, variables and rules needed to rebuild the cluster.',
     ),
     secretValues === true
       ? consequence(
           'warn',
           'Anyone with the backup and its passphrase can read the secret values.',
-          `They are read from running containers, or through a temporary ${READER_IMAGE} service.`,
+          `Swarmdeck reads the values from running containers, or through a temporary ${READER_IMAGE} service.`,
         )
-      : consequence('idle', 'Secret values are not saved.', 'A restore asks for them.'),
+      : consequence(
+          'idle',
+          'Secret values are not saved.',
+          'You enter the values when you restore the backup.',
+        ),
   ]
 }
 
 /**
- * Predicts which definitions the next backup deletes. Assumes that the next definition is complete, because
- * retention then deletes the most.
+ * Predicts which cluster definitions the next backup deletes. The prediction assumes that the next backup is
+ * complete. That is the worst case, because retention deletes fewer definitions after an incomplete backup.
  */
 export async function predictExpiredDefinitions(
   action: BackupAction,

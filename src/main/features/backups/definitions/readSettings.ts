@@ -42,7 +42,7 @@ export function readSettings(request: SettingsRequest, deps: SettingsDeps): Sett
   const rules = deps
     .allRules(deps.connection.id)
     .filter(({ fromLabels, actions }) => !fromLabels && actions.every((each) => isInScope(each, request)))
-    // Alert IDs, tokens and problems are valid only in this installation.
+    // Clear the handled alerts, the API token and the last error. They mean nothing in another installation.
     .map((rule) => ({ ...rule, answered: undefined, tokenId: null, problem: null }))
   const credentials = readCredentials(request, stacks, deps)
   if (request.secretValues) return { stacks, rules, gaps, ...credentials }
@@ -74,8 +74,8 @@ function readStacks({ swarmId, swarm }: SettingsRequest, stores: StackStores) {
         note(
           'files',
           name,
-          `The variables of ${name} are not stored in this Swarmdeck.`,
-          'The services keep their values. Enter the variables again for the next deploy.',
+          `The variables of ${name} are not stored in this Swarmdeck installation.`,
+          'Restored services keep their current values. Enter the variables again the next time you deploy the stack.',
         ),
       )
     const saved = history.filter((each, index) => index < MAX_REVISIONS || each === converged)
@@ -112,7 +112,7 @@ function isInScope(action: Action, { stack, swarm }: SettingsRequest): boolean {
   return getAffectedResources([action])?.every(({ id }) => hasService(id)) ?? false
 }
 
-/** All clusters share the saved credentials, so only the credentials that these services need are read. */
+/** Reads only the credentials that the backed-up services need. The store also holds those of other clusters. */
 function readCredentials({ swarm, state }: SettingsRequest, stacks: Settings['stacks'], deps: SettingsDeps) {
   const apps = appsOf(
     swarm.services.flatMap(({ id }) => state.services.get(id) ?? []),

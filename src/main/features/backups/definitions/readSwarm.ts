@@ -49,7 +49,7 @@ const networkRecord = z.object({
 
 function parseNetwork(raw: unknown): SavedObject {
   const { Id, Options, IPAM, ConfigFrom, ...common } = parseRecord(networkRecord, raw, 'a network')
-  // Each swarm assigns its own VXLAN IDs.
+  // Omit the VXLAN IDs, because the swarm that the network is restored to assigns its own.
   const { 'com.docker.network.driver.overlay.vxlanid_list': _, ...options } = Options
   const spec = { ...common, ...(ConfigFrom?.Network ? { ConfigFrom } : { Options: options, IPAM }) }
   return { id: Id, name: common.Name, stack: stackOf(common.Labels), spec }
@@ -95,7 +95,8 @@ export async function readSwarm(stack: string | null, context: ActionContext): P
     .filter((each) => isInScope(each) && getPath(each.spec, 'Labels', scratchLabel) === undefined)
     .map((each) => ({
       ...each,
-      // Another operation may have pinned or stopped the service temporarily.
+      // Another operation may have temporarily scaled the service down or added a placement constraint.
+      // Save the spec without those changes.
       spec: withoutConstraints(
         withReplicas(each.spec, tools.replicaJournal.findOriginal?.(each.id)),
         tools.replicaJournal.pins?.get(each.id)?.constraints,
@@ -111,8 +112,8 @@ export async function readSwarm(stack: string | null, context: ActionContext): P
   const unlistedIds = [...new Set(networkIds)].filter((id) => !listed.some((each) => each.id === id))
   const configIds = services.flatMap((each) => pluck(containerField(each, 'Configs'), 'ConfigID'))
   return {
-    // The order matters, because lookups by hostname use the first match. A node that rejoined the swarm is
-    // listed twice, and its old entry is down.
+    // List ready nodes first, because lookups by hostname use the first match. A node that rejoined the swarm
+    // is listed twice, and its old entry is down.
     nodes: [...state.nodes.values()]
       .sort((a, b) => Number(b.state === 'ready') - Number(a.state === 'ready'))
       .map(({ id, hostname, role, availability, address, os, architecture, labels }) => ({
@@ -149,7 +150,8 @@ async function readVolumeDefinitions(
     const isStandalone = !anonymous && (kind !== 'local' || on.some(({ users }) => users.length > 0))
     if (!isMounted && !(stack === null && isStandalone)) continue
     for (const { nodeId, driver, options, labels } of on) {
-      // The inventory omits passwords, without which a share cannot be mounted.
+      // Mounting a network share can require a password. The volume inventory omits passwords, so inspect
+      // the volume on its node.
       const inspected =
         kind === 'local'
           ? null

@@ -1,4 +1,4 @@
-// Finds the images that would be lost together with the nodes, and saves them.
+// Saves the images that exist only on the swarm's nodes, because a rebuilt cluster could not pull them.
 import { z } from 'zod'
 import { isInSwarmRegistry, storeService } from '../../../../shared/apps/swarmRegistry.ts'
 import { AppError } from '../../../../shared/errors.ts'
@@ -23,7 +23,7 @@ const TAR_END = Buffer.alloc(1024)
 const imageRecord = z.object({ Id: z.string(), RepoDigests: list(z.string()) })
 type FoundImage = z.infer<typeof imageRecord> & { readonly engine: Engine }
 
-/** Returns the image on the first of the nodes that responds and has it. */
+/** Looks up the image on each node in turn and returns the first match. Skips nodes that do not respond. */
 export async function findImage(
   image: string,
   nodeIds: Iterable<string>,
@@ -73,7 +73,7 @@ async function* exportImage({ engine, Id }: FoundImage, signal: AbortSignal): As
     tail = Buffer.concat([tail, chunk.subarray(-TAR_END.length)]).subarray(-TAR_END.length)
     yield chunk
   }
-  // Docker cannot change the status code once the export has started.
+  // Docker has already sent a success status when an export fails midway, so check for the tar end marker.
   if (!tail.equals(TAR_END)) throw new AppError('engine.failed', 'Docker exported only a part of the image.')
 }
 
@@ -82,7 +82,7 @@ export type StoreImage = (
   read: () => AsyncIterable<Uint8Array>,
 ) => Promise<SavedImage['archive']>
 
-/** @param store null to only list the images */
+/** If `store` is null, no image is saved, and images that exist only on the nodes are reported as missing. */
 export async function saveImages(
   { services, data }: Pick<ClusterDefinition, 'services' | 'data'>,
   store: StoreImage | null,
@@ -97,12 +97,12 @@ export async function saveImages(
   for (const [image, users] of Map.groupBy(services, (each) => textOf(containerField(each, 'Image')))) {
     const isOnlyInSwarm =
       image.startsWith(localImageName('')) || (isInSwarmRegistry(image) && !hasRegistryBackup)
-    // Docker adds the digest to a spec only if it found the image in a registry.
+    // An image with a digest can be pulled again: Docker adds the digest only if it found the image in a registry.
     if (image === '' || (!isOnlyInSwarm && image.includes('@'))) continue
     const names = users.map(({ name }) => name)
     const subject = `The image of ${formatList(names)}`
-    // Take the image from a node that runs the service, because other nodes can have a different image with the
-    // same tag. Use other nodes only if the service has no task.
+    // Prefer nodes that run the service, because other nodes can have a different image with the same tag.
+    // Search all nodes if the service has no task, or if the image is known to exist only in this swarm.
     const taskNodeIds = new Set(users.flatMap(({ nodeIds }) => nodeIds))
     const candidates = readyIds.filter((id) => isOnlyInSwarm || taskNodeIds.size === 0 || taskNodeIds.has(id))
     const found = await findImage(image, candidates, context)

@@ -42,7 +42,7 @@ const describeContents = ({ services, networks, configs, secrets, rules }: Clust
     .flatMap(([noun, { length }]) => (length === 0 ? [] : pluralize(length, noun)))
     .join(', ')
 
-/** Reads a file to its end, which verifies its checksum. */
+/** Creates a step that reads a whole backup file. The reader verifies the checksum at the end of the file. */
 const verifyStep = (
   subject: string,
   read: (signal: AbortSignal) => AsyncIterable<Uint8Array>,

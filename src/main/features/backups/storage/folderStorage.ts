@@ -35,7 +35,7 @@ export function createFolderStorage(root: string): BackupStorage {
   return {
     write: (path, data, signal) =>
       withStorageErrors(root, async () => {
-        // Fail if the disk is not mounted, rather than create its folder.
+        // Fail if the root folder is missing. Its disk is probably not mounted, so the folder must not be created.
         await stat(root)
         const target = at(path)
         const partialPath = target + PARTIAL_FILE_SUFFIX
@@ -90,10 +90,10 @@ export function createFolderStorage(root: string): BackupStorage {
   }
 }
 
-/** Creates one level at a time, because `recursive` loops forever if a file system such as /proc returns ENOENT. */
+/** Creates one level at a time, because a recursive `mkdir` loops forever on file systems such as /proc. */
 async function makeFolders(root: string, names: readonly string[]): Promise<void> {
-  for (const at of names.keys())
-    await mkdir(join(root, ...names.slice(0, at + 1))).catch((error: unknown) => {
+  for (const index of names.keys())
+    await mkdir(join(root, ...names.slice(0, index + 1))).catch((error: unknown) => {
       if (codeOf(error) !== 'EEXIST') throw error
     })
 }
@@ -132,7 +132,7 @@ function toStorageError(root: string, error: unknown): unknown {
     case 'ESTALE':
     case 'EHOSTDOWN':
     case 'ETIMEDOUT':
-      return refused(`The disk or share of ${root} is not responding (${codeOf(error)}).`)
+      return refused(`The disk or share that contains ${root} is not responding (${codeOf(error)}).`)
     default:
       return error
   }

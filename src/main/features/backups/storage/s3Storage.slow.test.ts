@@ -1,4 +1,5 @@
-// A real S3 server checks what the fake cannot: signatures, and the format of its version and upload lists.
+// Runs against a real S3 server, to test request signatures and the format of version and upload lists. The
+// fake server cannot verify these.
 import { randomBytes } from 'node:crypto'
 import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'

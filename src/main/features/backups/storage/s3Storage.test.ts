@@ -66,7 +66,7 @@ test.each([
   })
 })
 
-test('frees all versions of a removed object, and no other object', async () => {
+test('deletes all versions of a removed object, and leaves other objects alone', async () => {
   const { bucket, place } = await open({ versioned: true })
   for (const path of ['a/b', 'a/b', 'a/b-2']) await place.write(path, small(), signal)
   await place.remove(['a/b'], signal)

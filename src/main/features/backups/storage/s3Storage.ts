@@ -17,7 +17,7 @@ const MAX_PARTS = 10_000
  */
 const MIN_PART_BYTES = 32 * MIB
 const MAX_PART_BYTES = 512 * MIB
-/** The data may be this many times larger than expected. */
+/** The part size is chosen so that the upload still fits if it is this many times larger than estimated. */
 const GROWTH_FACTOR = 4
 /**
  * An unfinished upload counts as abandoned after this time, which matches Cloudflare R2's limit. A more recent
@@ -74,7 +74,10 @@ export function createS3Storage(
       }
     }
   }
-  /** In a versioned bucket, as on Backblaze B2, a plain delete only hides the object and frees no space. */
+  /**
+   * Deletes an object and all its versions. In a versioned bucket, as on Backblaze B2, a plain delete only
+   * hides the object and frees no space.
+   */
   const removeObject = async (key: string, signal: AbortSignal): Promise<void> => {
     const { deleteMarker } = await withRetries(signal, (s3) => s3.deleteObject(key, { versionInfo: true }))
     if (deleteMarker !== true) return
@@ -102,7 +105,8 @@ export function createS3Storage(
       const uploadedParts: Array<{ readonly partNumber: number; readonly etag: string }> = []
       try {
         for await (const { piece, isLast } of splitIntoParts(data, partBytes)) {
-          // Object Lock requires Content-MD5. The checksum also protects the body, which the signature does not cover.
+          // Buckets with Object Lock require Content-MD5. The checksum also detects a corrupted body, which
+          // the request signature does not cover.
           const headers: Record<string, string> = {
             'content-md5': createHash('md5').update(piece).digest('base64'),
           }
@@ -163,9 +167,9 @@ export function createS3Storage(
       }))
     },
     remove: async (paths, signal) => {
-      for (let at = 0; at < paths.length; at += PARALLEL_DELETES)
+      for (let offset = 0; offset < paths.length; offset += PARALLEL_DELETES)
         await Promise.all(
-          paths.slice(at, at + PARALLEL_DELETES).map((path) => removeObject(keyOf(path), signal)),
+          paths.slice(offset, offset + PARALLEL_DELETES).map((path) => removeObject(keyOf(path), signal)),
         )
     },
     cleanUp: async (folder, signal) => {
@@ -224,9 +228,9 @@ const bucketNotFoundError = ({ bucket, url }: Bucket): AppError =>
 
 const tooLargeError = (partBytes: number): AppError =>
   destinationError(
-    `This backup does not fit into ${MAX_PARTS} parts of ${partBytes / MIB} MiB, and S3 allows no more parts.`,
+    `This backup is too large to upload in ${MAX_PARTS} parts of ${partBytes / MIB} MiB. S3 does not allow more parts.`,
     partBytes < MAX_PART_BYTES
-      ? 'Run the backup again without restarting Swarmdeck. It then uses larger parts.'
+      ? 'Run the backup again without restarting Swarmdeck. The next attempt uses larger parts.'
       : 'Use a folder or an SSH host as the destination.',
   )
 

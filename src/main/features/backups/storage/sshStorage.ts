@@ -101,7 +101,7 @@ async function removePartialFile(host: Host, script: string): Promise<void> {
   try {
     await (await host.shell(signal)).run(script, { signal })
   } catch {
-    // The host is unreachable.
+    // Ignore the error: the host is unreachable, and the caller reports the failed write.
   }
 }
 

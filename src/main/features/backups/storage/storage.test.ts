@@ -1,5 +1,5 @@
 // Every storage type must read, list and remove its files, and leave nothing behind after a failed write.
-// SSH runs in a local shell, and S3 against a fake in-process server.
+// The SSH storage runs its scripts in a local shell. The S3 storage uses a fake in-process server.
 import { randomBytes } from 'node:crypto'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -43,7 +43,7 @@ async function bucket(): Promise<FakeBucket['place']> {
   return place
 }
 
-// The SSH destination runs its scripts in the local shell here.
+// Skip the SSH storage on Windows, because this test runs its scripts in a local POSIX shell.
 const runnable = Object.entries(storages).filter(([kind]) => kind !== 'ssh' || !isWindows)
 
 test.each(runnable)('%s writes files atomically', async (_, open) => {

@@ -8,7 +8,8 @@ export interface StoredFile {
 
 export interface BackupStorage {
   /**
-   * Writes a file atomically, replacing any file of the same name. Errors: see `ScopedBackups.add`.
+   * Writes a file atomically, replacing any file of the same name. Throws `backup.destinationRefused` or
+   * `backup.destinationFull`. Errors from `data` and from an SSH connection are passed on.
    * @param expectedBytes a rough estimate, such as the size of the previous backup
    */
   write(

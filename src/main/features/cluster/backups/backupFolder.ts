@@ -6,7 +6,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import { backup, type Backup } from '../../../../shared/model/swarm.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 
-/** The path is not stored, so that the folder can be moved. */
+/** The manifest omits the archive's path, so that the backups folder can be moved. */
 export const manifest = backup.omit({ path: true })
 export type Manifest = Omit<Backup, 'path'>
 

@@ -24,7 +24,7 @@ export async function writePrivateFile(path: string, bytes: Bytes, signal: Abort
   }
 }
 
-/** Always starts at the beginning of the file. Buffers are not reused. */
+/** Reads the file from its beginning. Each chunk has its own buffer, so the caller may keep it. */
 export async function* readChunks(file: FileHandle, signal: AbortSignal): AsyncGenerator<Uint8Array> {
   for (let position = 0; ;) {
     signal.throwIfAborted()

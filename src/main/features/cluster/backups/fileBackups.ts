@@ -1,5 +1,5 @@
-// Stores backups as files (see backupFolder.ts). They contain keys, so they are readable only by this OS account.
-// Writes are atomic.
+// Stores Raft backups as files, which are written atomically. The backups contain the swarm's private keys, so
+// only the current OS account can read them.
 import { chmod, mkdir, open, readFile, rename, rm, stat } from 'node:fs/promises'
 import { AppError } from '../../../../shared/errors.ts'
 import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
@@ -82,7 +82,7 @@ export function createFileBackups(folder: string, nameOf: (nodeId: string) => st
         const metadata: Manifest = { ...facts, id, ...written }
         await writePrivateFile(`${manifestPath}${partialSuffix}`, [manifestBytes(metadata)], signal)
         signal.throwIfAborted()
-        // Rename the archive last, because an archive without a manifest would be imported.
+        // Rename the archive last. Without its manifest, it would be mistaken for a file that the user added.
         for (const path of [manifestPath, archive]) await rename(`${path}${partialSuffix}`, path)
         return { ...metadata, path: archive }
       } catch (error) {
@@ -118,7 +118,7 @@ export function createFileBackups(folder: string, nameOf: (nodeId: string) => st
         if (!(error instanceof AppError && error.code === 'backup.damaged')) throw error
       })
       try {
-        // Delete the archive first, because an archive without a manifest would be imported again.
+        // Delete the archive first. If only the archive were left, the next listing would import it again.
         await rm(pathOf(id), { force: true })
         await rm(getManifestPath(folder, id), { force: true })
       } catch (error) {

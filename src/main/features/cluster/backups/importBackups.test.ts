@@ -20,7 +20,7 @@ describe('an archive without a manifest', () => {
   let backups: Backups
   const unnamed = (): null => null
 
-  /** Uses the same layout as a real backup. */
+  /** Creates an archive with the same file layout as a real Raft backup. */
   async function createArchive(
     name: string,
     addresses: object = { AdvertiseAddr: '10.0.0.11:2377' },

@@ -25,7 +25,10 @@ import { tarEntries } from './tarEntries.ts'
 
 const neverAborted = new AbortController().signal
 
-/** Concurrent calls to the returned function share one import. It throws `store.failed`. */
+/**
+ * Creates a function that imports new archives. A call during an import waits for that import instead of
+ * starting another. The function throws `store.failed` if the folder cannot be read.
+ */
 export function createImporter(folder: string): () => Promise<void> {
   /** Size and ctime of each invalid archive. The import is retried if either changes, as during a slow file copy. */
   const invalidArchives = new Map<string, string>()
@@ -82,7 +85,7 @@ async function buildManifest(path: string, stem: string): Promise<Manifest> {
   }
 }
 
-/** `node` is the node ID, because the hostname is stored only in the Raft log. */
+/** `node` holds the node ID. The hostname is only in the archive's Raft log, which Swarmdeck does not parse. */
 
 type ArchiveMetadata = Pick<Backup, 'swarmId' | 'node' | 'nodeAddress' | 'autolock' | 'at'>
 

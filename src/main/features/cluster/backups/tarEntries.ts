@@ -7,7 +7,7 @@ export interface TarEntry {
   readonly path: string
   /** Seconds since the epoch. */
   readonly modifiedAt: number
-  /** Null unless the file was requested. */
+  /** The file's contents. Null if the caller did not request the file or it exceeds `MAX_TEXT_BYTES`. */
   readonly text: string | null
 }
 

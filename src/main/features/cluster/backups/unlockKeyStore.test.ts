@@ -155,7 +155,7 @@ it('keeps previous keys across restarts until all managers have the current one'
   expect(keys.unlockKeys.all('s1')).toEqual([])
 })
 
-it('saves the key of a test restore as a fallback, leaving the key of the live swarm', async () => {
+it('saves the key of a test restore as a fallback, without replacing the key of the original swarm', async () => {
   await keys.unlockKeys.save('s1', 'present')
   await restoredWith('of the backup', 'prod')
   expect(keys.unlockKeys.current('s1')).toBe('present')

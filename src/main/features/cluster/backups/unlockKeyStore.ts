@@ -9,8 +9,8 @@ import type { Backups } from './raftBackupStore.ts'
 /** Keys that the user chose to save. They are encrypted like passwords. */
 export interface UnlockKeys {
   /**
-   * The previous key stays stored, both as a fallback and for restoring existing backups. `persistent` is true if
-   * the saved key survives a restart of Swarmdeck.
+   * Saves a new current key. The previous key stays stored, as a fallback and for restoring existing backups.
+   * `persistent` is true if the saved key survives a restart of Swarmdeck.
    */
   save(swarmId: string, key: string): Promise<{ readonly persistent: boolean }>
   /** Saves an extra key, for a manager that missed a rotation or for a restored copy of the swarm. */
@@ -18,7 +18,7 @@ export interface UnlockKeys {
   current(swarmId: string): string | null
   /** The current key, followed by the fallbacks. */
   all(swarmId: string): readonly string[]
-  /** Call once every manager has the current key. Never throws. */
+  /** Deletes the fallback keys. Call this when every manager has the current key. Never throws. */
   clearFallbacks(swarmId: string): void
   /** Deletes the swarm's unlock keys, except for the copies needed to restore its backups. Never throws. */
   retire(swarmId: string): Promise<void>
@@ -79,8 +79,8 @@ export function createUnlockKeyStore({ secrets, backups, lastSwarm, log }: Unloc
         const previousKey = current(swarmId)
         if (previousKey !== key) await copyKeyToBackups(swarmId)
         if (previousKey !== null && previousKey !== key) await saveFallback(swarmId, previousKey)
-        // If this process has no keychain, `save` leaves any key stored by the desktop app in place, because that key may
-        // be the only persistent copy.
+        // Without a keychain, the new key is held only in memory. A key that the desktop app stored is then
+        // left on disk, because it may be the only persistent copy.
         await secrets.save(owners.swarm(swarmId), 0, key)
         return { persistent: secrets.persistent }
       },

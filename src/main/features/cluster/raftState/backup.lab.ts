@@ -93,7 +93,7 @@ describe.skipIf(!canStartLab)('a Raft backup, on the lab', () => {
     removeFolder(folder)
   })
 
-  it('of one of three managers keeps the quorum and the services up', async () => {
+  it('keeps quorum and services up while one of three managers is backed up', async () => {
     const preview = await swarmdeck.preview(connection, { kind: 'swarm.backup', node: 'node2' })
     expect(preview.consequences.map(({ text }) => text)).toContainEqual(expect.stringContaining('2 of 3'))
     const operation = await swarmdeck.run(connection, { kind: 'swarm.backup', node: 'node2' })
@@ -149,7 +149,7 @@ describe.skipIf(!canStartLab)('a Raft backup, on the lab', () => {
     expect(audit.map(({ what }) => what)).toEqual(['backup.remove', 'backup.read'])
   })
 
-  it('of the connected node continues after reconnecting', async () => {
+  it('reconnects and continues if the connected node is backed up', async () => {
     const ended = await swarmdeck.runToEnd(connection, { kind: 'swarm.backup', node: 'node1' })
     expect(ended.state, formatOperation(ended)).toBe('converged')
     await waitForManager('node1')
@@ -261,7 +261,7 @@ describe.skipIf(!canStartLab)('a Raft backup, on the lab', () => {
     await waitForManager('node3')
   })
 
-  it('with autolock unlocks the node again and records that the backup needs the key', async () => {
+  it('unlocks the node if autolock is on, and records that the backup needs the key', async () => {
     await docker('node1', 'swarm', 'update', '--autolock=true')
     const key = await docker('node1', 'swarm', 'unlock-key', '-q')
     const ended = await swarmdeck.runToEnd(connection, { kind: 'swarm.backup', node: 'node2' })
@@ -295,7 +295,7 @@ describe.skipIf(!canStartLab)('a backup of the only manager, on the lab', () => 
     const connection = await swarmdeck.connect('node1')
     await expect(swarmdeck.run(connection, { kind: 'swarm.backup', node: 'node1' })).rejects.toMatchObject({
       code: 'swarm.quorumAtRisk',
-      hint: expect.stringContaining('accept that the swarm cannot be changed'),
+      hint: expect.stringContaining('The swarm then cannot be changed'),
     })
     const preview = await swarmdeck.preview(connection, {
       kind: 'swarm.backup',

@@ -13,7 +13,7 @@ interface Pem {
 }
 
 const unlockKeyPattern = /^SWMKEY-1-([A-Za-z0-9+/]{43})=*$/
-/** PEM headers that contain a Raft key, encrypted with the same unlock key. */
+/** These PEM headers contain the keys that encrypt the Raft log. They are also encrypted with the unlock key. */
 const raftKeyHeaders = ['raft-dek', 'raft-dek-pending']
 
 /** Whether `certificates/swarm-node.key` is encrypted. */
@@ -23,8 +23,8 @@ export function isLocked(text: string): boolean {
 }
 
 /**
- * Returns the file as it would be without autolock. Docker encrypts it again once the node is the leader.
- * Throws `swarm.unlockKeyWrong`, or `engine.failed` for an unknown format.
+ * Returns the key file as it would be without autolock. Docker encrypts it again once the node is the leader.
+ * Throws `swarm.unlockKeyWrong` if the unlock key does not match, or `engine.failed` if the format is unknown.
  * @param text the contents of `certificates/swarm-node.key`
  */
 export function decryptNodeKey(text: string, unlockKey: string): string {
@@ -32,7 +32,7 @@ export function decryptNodeKey(text: string, unlockKey: string): string {
   const secret = secretOf(unlockKey)
   const { headers, type, body } = readPem(text)
   const der = nodeKey({ headers, type, body }, secret).export({ type: 'pkcs8', format: 'der' })
-  // Version 0 is older than any real version, so Swarm encrypts the key again.
+  // `kek-version` is the version of the unlock key. Swarm treats 0 as outdated and encrypts the file again.
   const plainHeaders = [['kek-version', '0']]
   for (const [name, value] of headers) {
     if (raftKeyHeaders.includes(name)) plainHeaders.push([name, decryptRecord(value, secret)])
@@ -70,7 +70,7 @@ function nodeKey({ type, headers, body }: Pem, passphrase: Buffer): KeyObject {
   }
 }
 
-/** Algorithm IDs in SwarmKit's encrypted records, which consist of an algorithm, data and a nonce. */
+/** SwarmKit stores each encrypted value with an algorithm ID and a nonce. These are the supported IDs. */
 const algorithm = { none: 0, secretbox: 1 } as const
 
 function decryptRecord(value: string, secret: Buffer): string {

@@ -2,7 +2,7 @@
 import { assertNever } from '../../../../shared/errors.ts'
 import { shellLine } from '../../../../shared/text/shellQuote.ts'
 
-/** `units` lists Docker's service first, then the sockets that would reactivate it. */
+/** With systemd, `units` lists Docker's service, followed by the socket units that start Docker on demand. */
 export type EngineService =
   | { readonly kind: 'systemd'; readonly units: readonly string[] }
   | { readonly kind: 'openrc' }

@@ -118,7 +118,7 @@ describe('inspection results', () => {
     expect(parse('member yes\ncertificate x|\nclock 1\n').expired).toBe(false)
   })
 
-  it('builds service commands with sockets first', () => {
+  it('lists socket units before the service in systemctl commands', () => {
     const machine = parse('service systemd\nunit snap.docker.dockerd.service\nunit docker.socket\n')
     const service = requireDockerService(machine, 'node1')
     expect(serviceCommand(service, 'stop')).toBe('systemctl stop docker.socket snap.docker.dockerd.service')

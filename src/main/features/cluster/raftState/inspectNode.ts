@@ -27,7 +27,7 @@ export interface RaftMachine {
   readonly addresses: readonly string[]
 }
 
-/** Runs as root. Throws `host.rootNeeded`, `host.commandFailed` or `link.lost`. */
+/** Runs the inspection script as root on the node. Throws `host.rootNeeded`, `host.commandFailed` or `link.lost`. */
 export async function inspectRaftNode(
   shell: Shell,
   rootDir: string,
@@ -113,7 +113,7 @@ export function requireDockerService(machine: RaftMachine, name: string): Engine
   return machine.service
 }
 
-/** Throws `engine.failed`. */
+/** Throws `engine.failed` if the node has less than `bytes` free. Does nothing if the free space is unknown. */
 export function assertFreeSpace({ freeBytes, rootDir }: RaftMachine, bytes: number, name: string): void {
   if (freeBytes === null || freeBytes >= bytes) return
   const mebibytes = (size: number): string => `${Math.ceil(size / 1024 / 1024)} MiB`

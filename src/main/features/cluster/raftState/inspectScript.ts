@@ -6,8 +6,8 @@ import { shellQuote } from '../../../../shared/text/shellQuote.ts'
 export const inspectScript = (rootDir: string): string => `root=${shellQuote(rootDir)}\n${body}`
 
 /**
- * `who PID` prints the PID and start time, which identify a process even if its PID is later reused.
- * `lives IDENTITY` checks whether that process is still running.
+ * Defines two shell functions. `who PID` prints the PID and its start time, which together identify a process
+ * even if the PID is reused. `lives` takes that output and checks whether the process is still running.
  */
 export const processFunctions = String.raw`
 who() {
@@ -18,7 +18,10 @@ who() {
 lives() { [ -n "$1" ] && [ "$(who "${'$'}{1%% *}")" = "$1" ]; }
 `
 
-/** Finds the host's dockerd, not one in a container. Without a PID file, it picks the oldest process. */
+/**
+ * Defines the shell function `find_engine`, which prints the PID of the host's dockerd. If there is no PID
+ * file, it picks the dockerd with the lowest PID, because the others probably run in containers.
+ */
 export const findEngine = String.raw`
 is_engine() { [ -n "$1" ] && { read -r comm <"/proc/$1/comm"; } 2>/dev/null && [ "$comm" = dockerd ]; }
 find_engine() {

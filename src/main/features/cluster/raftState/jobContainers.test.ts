@@ -1,4 +1,4 @@
-// Standalone containers stop with Docker, so the job has to restart them.
+// Stopping Docker also stops standalone containers, so the script that restarts Docker must restart them too.
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
@@ -62,7 +62,7 @@ describe('standalone containers', () => {
     expect(existsSync(machine.dir)).toBe(false)
   })
 
-  it('are not retried if they were deleted on stop', async () => {
+  it('are not retried if Docker removed them when they stopped', async () => {
     machine.contain('removed1')
     writeFileSync(join(machine.fake, 'no-network'), '')
     await machine.run(changes.copy)

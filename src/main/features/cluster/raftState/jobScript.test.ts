@@ -1,4 +1,4 @@
-/** This process's identity in the format that the scripts use. */
+/** The PID and start time of this process, as the job scripts record them. */
 import { execFileSync, spawn } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -105,7 +105,7 @@ describe('a job', () => {
     expect(readdirSync(machine.dir)).not.toContain('swarm')
   })
 
-  it('starts Docker if it is stopped midway', async () => {
+  it('starts Docker again if the job is canceled midway', async () => {
     const guard = machine.start({ ...changes.copy, change: blockingChange(':') })
     await machine.reached()
     expect(machine.runs()).toBe(false)
@@ -123,7 +123,7 @@ describe('a job', () => {
     expect(machine.calls()).toEqual([])
   })
 
-  it('finishes even if its guard is killed', async () => {
+  it('finishes even if its supervisor script is killed', async () => {
     const guard = machine.start({ ...changes.copy, change: blockingChange(changes.copy.change) })
     await machine.reached()
     guard.kill('SIGKILL')

@@ -15,7 +15,7 @@ export interface Job {
   readonly change: string
   /** Reverts `change`, even if it only partly completed. */
   readonly undo: string
-  /** Runs after Docker restarts. It can report further status with the `say` shell function. */
+  /** A script that runs after Docker restarts. It can call the shell function `say` to update the job's status. */
   readonly after: string
   /**
    * The trial period in seconds. The node rolls the change back after this time unless it was committed or the
@@ -25,9 +25,8 @@ export interface Job {
 }
 
 /**
- * How long a node waits for Swarmdeck to commit a change before rolling it back. This is longer than
- * Swarmdeck waits for Docker to start. The time therefore runs out only if Swarmdeck has exited or cannot
- * reach the node.
+ * How long a node waits for Swarmdeck to commit a change before rolling it back. Swarmdeck's own timeout for
+ * starting Docker is shorter, so this period expires only if Swarmdeck has exited or cannot reach the node.
  */
 export const TRIAL_SECONDS = 300
 
@@ -40,11 +39,15 @@ checksum() {
 `
 
 /**
- * Shell functions that restart standalone containers, because Docker restarts only containers with a restart
- * policy. The running containers are recorded in `plain/` each time before Docker stops. They are started
- * again by a background process that outlives the job. That is necessary because a container on an overlay
- * network cannot start until the node is unlocked and has rejoined the swarm. Entries in `plain/` are never
- * removed, because a container could start after the listing but before Docker stops a second time.
+ * Shell functions that restart standalone containers. Docker itself restarts only containers that have a
+ * restart policy.
+ *
+ * Before Docker stops, the ID of each running container is recorded in the folder `plain/`. A background
+ * process starts these containers again and keeps retrying after the job ends, because a container on an
+ * overlay network cannot start until the node is unlocked and has rejoined the swarm.
+ *
+ * Recorded IDs are never removed. If a rollback stops Docker again, the second listing can miss a container
+ * that is just about to start.
  */
 const standaloneContainerFunctions = String.raw`
 own_docker() {
@@ -81,13 +84,16 @@ wake_now() {
 const sensitiveFiles = 'swarm new archive new.key old.key tried'
 
 /**
- * Run as `sh work run DIR`. `rescue` cleans up after a killed job, and `wake` is used internally.
- * The status is `stopping`, `changing`, `starting`, `trying` (during a trial), `started` or a value set by `after`.
- * On failure, it is `failed REASON` once Docker is running again, or `down REASON` if Docker does not start.
+ * Builds the job's script, which is saved as `work` and started with `sh work run DIR`. It has two other
+ * subcommands: `rescue` cleans up after a killed job, and `wake` restarts standalone containers.
  *
- * The `down` file exists until the node is back to normal. If it exists without a running job, call `rescue`.
- * The trial period ends with an atomic rename of the `trial` file: to `kept` for a commit, or to `undone`
- * for a rollback.
+ * The status goes through `stopping`, `changing`, `starting`, `trying` (waiting for a commit) and `started`.
+ * The `after` script can add more. On failure, the status is `failed REASON` once Docker is running again,
+ * or `down REASON` if Docker does not start.
+ *
+ * The file `down` exists from just before Docker stops until the change is permanent or rolled back. If the
+ * file exists but no job is running, run `rescue`. A commit atomically renames the file `trial` to `kept`,
+ * and a rollback renames it to `undone`, so only one of the two can succeed.
  */
 export const jobScript = ({ rootDir, service, change, undo, after, trial }: Job): string => String.raw`
 dir=$2; root=${shellQuote(rootDir)}
@@ -199,7 +205,10 @@ after || fail 'the final step failed'
 rm -f "$dir/busy"
 `
 
-/** The job holds its lock until the change is committed or rolled back, so a rollback cannot undo another job's changes. */
+/**
+ * Waits for Swarmdeck to commit the change, and fails the job after `seconds`. The job holds its lock while
+ * it waits, so that a rollback cannot undo another job's changes.
+ */
 const trialScript = (seconds: number): string => String.raw`
 say trying
 waited=0
@@ -236,7 +245,7 @@ done
 rm -rf "$dir"
 `
 
-/** Starts a script so that it outlives the SSH session. Otherwise, systemd would kill it at logout. */
+/** Defines a shell function that starts a script outside the SSH session, so that it is not killed at logout. */
 export const detach = String.raw`
 detach() {
   if [ -d /run/systemd/system ] && command -v systemd-run >/dev/null 2>&1 &&

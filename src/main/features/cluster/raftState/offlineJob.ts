@@ -17,19 +17,19 @@ const REQUEST_TIMEOUT_MS = 60_000
 const committedPhases: ReadonlySet<JobStatus['phase']> = new Set(['started', 'packing', 'packed'])
 
 /**
- * The result `running` refers to Docker, not to the job. It means that the job was canceled or failed, and
- * Docker is running without the change.
+ * `reached` means that the job reached the requested phase. `running` means that the job was canceled or
+ * failed, and that Docker is running again without the change.
  */
 export type JobResult =
   | { readonly kind: 'reached'; readonly status: JobStatus }
   | { readonly kind: 'running'; readonly error: AppError | null }
 
-/** Owns the working directory on the node. */
+/** Controls a job that stops Docker on a node. Also creates and deletes the job's working directory there. */
 export class OfflineJob {
   readonly machine: string
   readonly #shell: (signal: AbortSignal) => Promise<Shell>
   #workDir: WorkDir | null = null
-  /** True from the start of a job until Docker is known to be running again. */
+  /** True from the start of a job until Docker is running again and the change is committed or rolled back. */
   #isPending = false
   /** The node reported that Docker failed to start. */
   #failedToStart = false
@@ -52,7 +52,7 @@ export class OfflineJob {
     return this.#isPending
   }
 
-  /** Describes the pending state in a sentence without a final period. Null if nothing is pending. */
+  /** Warns that Docker may be down or that a rollback is due. Has no final period. Null if `isPending` is false. */
   get pendingMessage(): string | null {
     if (!this.#isPending) return null
     if (this.#failedToStart) return `Docker on ${this.machine} is down and must be started manually`
@@ -61,7 +61,7 @@ export class OfflineJob {
       : `Docker on ${this.machine} may still be down, but should restart automatically`
   }
 
-  /** See `AcceptedAction.leftovers`. */
+  /** Tells the user what to fix manually if Swarmdeck exits before the job finishes. */
   get leftovers(): string[] {
     if (!this.#isPending) return []
     const problem = this.#failedToStart ? 'did not start' : 'was stopped and should restart automatically'
@@ -77,8 +77,8 @@ export class OfflineJob {
   }
 
   /**
-   * The start request is never aborted, because Swarmdeck must know whether the job started. If the user cancels,
-   * `waitForPhase` stops the job.
+   * Starts the job on the node. `signal` does not abort this request, because Swarmdeck must know whether the
+   * job started. If the user cancels, `waitForPhase` stops the job instead.
    */
   async *start(job: Job, signal: AbortSignal): AsyncGenerator<StepProgress> {
     const workDir = await this.getWorkDir(job.rootDir, signal)
@@ -94,8 +94,8 @@ export class OfflineJob {
   }
 
   /**
-   * If `signal` aborts, asks the job to stop and throws the signal's reason.
-   * @throws AppError `docker.notRunning` if Docker does not start, `timeout` if a phase does not end
+   * Waits until the job reaches `targetPhase`. If `signal` aborts, asks the job to stop and throws the abort
+   * reason. Throws `docker.notRunning` if Docker does not start, or `timeout` if the job is stuck in a phase.
    */
   async *waitForPhase(
     targetPhase: 'changing' | 'starting' | 'trying' | 'started' | 'packed',
@@ -110,7 +110,7 @@ export class OfflineJob {
         timeoutMs: RECONNECT_TIMEOUT_MS,
       })
       if (end.kind === 'stalled') {
-        // The node rolls back and starts Docker, as it does when the user stops the job.
+        // Stop the stalled job, which makes the node roll back the change and start Docker.
         await this.#requestStop(workDir)
         throw new AppError(
           'timeout',
@@ -140,7 +140,7 @@ export class OfflineJob {
     return yield* this.waitForPhase('started', signal)
   }
 
-  /** Makes the change permanent. Returns `running` if the node has already rolled it back. */
+  /** Makes the change permanent. If the node has already rolled it back, the result's kind is `running`. */
   async *commit(signal: AbortSignal): AsyncGenerator<StepProgress, JobResult> {
     const workDir = this.#workDir
     if (workDir !== null)
@@ -150,7 +150,7 @@ export class OfflineJob {
 
   /**
    * Asks the last job to undo its change, or runs `rollbackJob` if the change is already committed.
-   * Throws `engine.failed` if the rollback fails, or `docker.notRunning`.
+   * Throws `engine.failed` if the rollback fails, or `docker.notRunning` if Docker does not start.
    */
   async *rollBack(rollbackJob: Job, signal: AbortSignal): AsyncGenerator<StepProgress> {
     this.#stopRequested = true
@@ -183,7 +183,7 @@ export class OfflineJob {
     }
   }
 
-  /** If the connection is down, `waitForDocker` resends the request. */
+  /** Ignores errors, such as a lost connection, because `waitForDocker` sends the stop request again. */
   async #requestStop(workDir: WorkDir): Promise<void> {
     this.#stopRequested = true
     await workDir.stop(AbortSignal.timeout(REQUEST_TIMEOUT_MS / 4)).catch(() => {})
@@ -202,9 +202,9 @@ const phaseOrder: readonly Phase[] = [
   'packed',
 ]
 const POLL_INTERVAL_MS = 500
-/** A job that reports no status within this time never started. */
+/** If a job reports no status within this time, it is assumed to have failed to start. */
 const START_TIMEOUT_MS = 30_000
-/** Each phase normally takes seconds or minutes. */
+/** A job counts as stalled after this long in one phase. A phase normally takes seconds or minutes. */
 const PHASE_TIMEOUT_MS = 60 * 60_000
 
 const phaseLabels: Readonly<Partial<Record<Phase, string>>> = {

@@ -144,7 +144,7 @@ describe.skipIf(!canStartLab)('a Raft restore, on the lab', () => {
     await eventually(async () => expect(await node4Status()).toBe(`${lab.address('node4')}:2377 reachable`))
     await oldAddress('del')
     await eventually(async () => expect(await managers('node4')).toContain('node3'))
-    // Use the ID, because the node's old entry has the same name.
+    // Refer to the node by ID, because its entry from before the rejoin has the same hostname.
     const id = await docker('node3', 'info', '--format', '{{.Swarm.NodeID}}')
     await eventually(async () => void (await docker('node4', 'node', 'demote', id)))
     await eventually(async () => expect(await managers('node4')).toContain('node4 Leader'))
@@ -254,7 +254,7 @@ describe.skipIf(!canStartLab)('a Raft restore, on the lab', () => {
     await lab.lab('kill', 'node3')
   })
 
-  it('with autolock requires the key', async () => {
+  it('requires the unlock key if autolock is on', async () => {
     await leave('node4')
     await expect(swarmdeck.run(fresh, { kind: 'swarm.restore', backup: locked.id })).rejects.toMatchObject({
       code: 'input.invalid',
@@ -267,7 +267,7 @@ describe.skipIf(!canStartLab)('a Raft restore, on the lab', () => {
     })
   })
 
-  it('with autolock and a wrong key fails before changing anything', async () => {
+  it('fails before changing anything if the unlock key is wrong', async () => {
     const other = `SWMKEY-1-${Buffer.alloc(32, 1).toString('base64').replace('=', '')}`
     const ended = await swarmdeck.runToEnd(fresh, { kind: 'swarm.restore', backup: locked.id, key: other })
     expect(ended.state, formatOperation(ended)).toBe('failed')
@@ -277,7 +277,7 @@ describe.skipIf(!canStartLab)('a Raft restore, on the lab', () => {
     expect((await swarmFolders('node4')).filter((name) => name.startsWith('swarmdeck'))).toEqual([])
   })
 
-  it('with autolock and the right key restores the leader and keeps autolock on', async () => {
+  it('restores the leader and keeps autolock on if the unlock key is correct', async () => {
     const ended = await swarmdeck.runToEnd(fresh, { kind: 'swarm.restore', backup: locked.id, key })
     expect(ended.state, formatOperation(ended)).toBe('converged')
     expect(await managers('node4')).toContain('node4 Leader')

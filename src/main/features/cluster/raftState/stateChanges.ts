@@ -12,7 +12,7 @@ const installDecryptedKey = String.raw`
 const detachFromSwarm = String.raw`
   mv -f "$root/swarm/docker-state.json" "$dir/docker-state.json" || return 1`
 
-/** All paths stay within `$root` and `$dir`. */
+/** The scripts modify only Docker's data directory (`$root`) and the job's working directory (`$dir`). */
 export const changes = {
   /** Only restarts Docker and its standalone containers. */
   nothing: { change: ':', undo: ':', after: ':' },
@@ -29,7 +29,10 @@ export const changes = {
   sum=$(checksum "$dir/archive") || return 1
   say "packed $sum $(wc -c <"$dir/archive" | tr -d ' ')"`,
   },
-  /** Replaces the swarm directory with `new/swarm`. The old directory is renamed and kept, unless it is empty. */
+  /**
+   * Replaces the swarm directory with the backup that was unpacked in `$dir/new/swarm`. The old directory is
+   * kept under the name `savedAs`, unless it is empty.
+   */
   replace: (savedAs: string) => ({
     change: String.raw`
   [ ! -e "$root/${savedAs}" ] || return 1
@@ -44,9 +47,9 @@ export const changes = {
   /** Reverts `replace`. Must run in the same working directory. */
   putBack: (savedAs: string) => ({ change: undoReplace(savedAs), undo: ':', after: 'rm -rf "$dir/tried"' }),
   /**
-   * Prepares a manager for forcing a new cluster. If `locked` is true, the node key is replaced with
-   * `new.key`. If `outside` is true, Docker starts without rejoining the swarm, but the Raft state stays on
-   * disk.
+   * Prepares a manager for forcing a new cluster. If `locked` is true, the node key is replaced with the
+   * decrypted key in `$dir/new.key`. If `outside` is true, Docker starts without rejoining the swarm, but the
+   * Raft state stays on disk.
    */
   ready: ({ locked, outside }: { readonly locked: boolean; readonly outside: boolean }) => ({
     change: `${outside ? detachFromSwarm : ''}${locked ? installDecryptedKey : ''}`,
@@ -58,7 +61,7 @@ export const changes = {
   unready: { change: undoReady(), undo: ':', after: ':' },
 } as const
 
-/** Idempotent, and safe after a partial `replace`. */
+/** Reverts `changes.replace`. Safe to run twice, or if that change only partly completed. */
 function undoReplace(savedAs: string): string {
   return String.raw`
   if [ -d "$root/${savedAs}" ]; then

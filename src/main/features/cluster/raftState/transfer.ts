@@ -8,7 +8,7 @@ import type { WorkDir } from './workDir.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 
 const BLOCK_BYTES = 1024 * 1024
-/** Limits how much data must be transferred again if the connection drops. */
+/** The number of blocks that each `dd` command downloads. */
 const BLOCKS_PER_REQUEST = 16
 const PROGRESS_INTERVAL_MS = 500
 
@@ -25,7 +25,7 @@ export interface TransferProgress {
 }
 
 /**
- * Resumes at the current offset after a lost connection.
+ * Downloads an archive from the node. If the connection is lost, the download resumes where it stopped.
  * Throws `backup.damaged` after the last byte if the checksum does not match.
  * @param limitMs how long the node may be unreachable
  */
@@ -93,8 +93,8 @@ export async function* reportProgress<T>(
 }
 
 /**
- * Restarts from the beginning after a lost connection. Throws `backup.damaged` on a checksum mismatch.
- * @param read called again for each attempt
+ * Uploads an archive to the node. If the connection is lost, calls `read` again and restarts from the
+ * beginning. Throws `backup.damaged` if the checksum does not match.
  */
 export async function* uploadArchive(
   workDir: WorkDir,

@@ -76,7 +76,7 @@ export interface AdaptedState extends Pick<SavedAddresses, 'listen' | 'dataPath'
  * Prepares an unpacked backup for forcing a new cluster. Decrypts the node key and removes
  * docker-state.json, so that Docker starts without joining the swarm. If that file remained, Docker would
  * contact the current managers or reject an expired certificate.
- * Throws `input.invalid` if the key is missing, or `swarm.unlockKeyWrong`.
+ * Throws `input.invalid` if the unlock key is needed but missing, or `swarm.unlockKeyWrong` if it is wrong.
  */
 export async function adaptState(
   workDir: WorkDir,
@@ -106,7 +106,7 @@ export const keyRequiredError = (): AppError =>
     'This backup was made with autolock on, and requires the unlock key from that time.',
     {
       field: 'key',
-      hint: 'Enter the key from the output of “docker swarm unlock-key”.',
+      hint: 'Enter the key that “docker swarm unlock-key” printed at the time of the backup.',
     },
   )
 

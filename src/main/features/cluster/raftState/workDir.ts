@@ -18,20 +18,21 @@ export type JobStatus =
   /** The job has not reported a status yet. */
   | { readonly phase: 'waiting' }
 
+/** All methods pass on errors from the node's shell, such as `link.lost`. */
 export interface WorkDir {
   readonly dir: string
-  /** Like all methods here, this throws shell errors such as `link.lost`. */
+  /** Atomically writes a file in the working directory. */
   write(name: string, text: string, signal: AbortSignal): Promise<void>
-  /** Starts the job at most once per token, so it is safe to retry after a lost response. */
+  /** Starts the job. A second call with the same `token` does not start it again, so retries are safe. */
   start(job: Job, token: string, signal: AbortSignal): Promise<void>
   status(signal: AbortSignal): Promise<JobStatus>
   /** Asks the job to stop at its next step, roll back any uncommitted change and start Docker. */
   stop(signal: AbortSignal): Promise<void>
   /** Makes the change permanent, unless the node has already started to roll it back. */
   commit(signal: AbortSignal): Promise<void>
-  /** Throws `host.commandFailed` if Docker may still be stopped, which the `down` marker file indicates. */
+  /** Deletes the working directory. Throws `host.commandFailed` instead if Docker may still be stopped. */
   remove(signal: AbortSignal): Promise<void>
-  /** Runs a script as root, with `$dir` and `checksum` defined. Returns its stdout. */
+  /** Runs a script as root and returns its stdout. The script can use `$dir` and the shell function `checksum`. */
   run(script: string, signal: AbortSignal): Promise<string>
   /** Like `run`, but streams stdout as bytes. */
   bytes(script: string, signal: AbortSignal): AsyncIterable<Uint8Array>
@@ -53,7 +54,7 @@ cat "$dir/status" 2>/dev/null || echo waiting
 tail -n 5 "$dir/log" 2>/dev/null
 :`
 
-/** Commits the change by renaming the `trial` file. If the automatic rollback renames it first, the rollback wins. */
+/** Commits the job's change by renaming the `trial` file. Does nothing if a rollback has already renamed it. */
 export const commitScript = 'mv "$dir/trial" "$dir/kept" 2>/dev/null || :'
 
 const dirPattern = /^\/[^\n]*\/swarmdeck-[A-Za-z0-9]{6}$/
@@ -134,7 +135,8 @@ done`,
     },
     async receive(name, bytes, signal) {
       const file = `"$dir/"${shellQuote(name)}`
-      // Touch `hold` regularly, so that the directory is not deleted during a long upload.
+      // The node deletes an idle working directory. Touching the file `hold` marks the directory as in use
+      // during a long upload.
       const output = await (
         await shell(signal)
       ).runOrThrow(

@@ -175,7 +175,7 @@ describe('a swarm without quorum', () => {
     expect(recovery.managers[0]?.detail).toContain('expired on 2026-04-01 00:00 UTC')
     expect(recovery.managers[1]?.detail).toContain('address already in use')
     expect(recovery.steps.map(({ kind }) => kind)).toEqual(['reach', 'start', 'force', 'rejoin'])
-    // The node has never been seen on this connection.
+    // The expired certificate must also be detected if Swarmdeck has no earlier record of the node.
     expect(states(await read(engine, {}, []))).toEqual(['node1 expired'])
   })
 

@@ -27,8 +27,8 @@ export interface RecoveryDeps {
 const QUORUM_TIMEOUT_MS = 8000
 
 /**
- * Queries the connected node, then all other managers in parallel. Throws `link.lost` or `docker.*` only for the
- * connected node. Errors from other managers are part of the result.
+ * Queries the connected node, then all other managers in parallel. Throws `link.lost` or a `docker.*` error if
+ * the connected node fails. Errors from other managers are returned in the result instead.
  */
 export async function readRecovery(deps: RecoveryDeps, signal: AbortSignal): Promise<Recovery> {
   const { connection, engine, nodeLinks, unlockKeys } = deps
@@ -117,9 +117,10 @@ async function nodesOf(
   try {
     const nodes = await listNodes(engine, AbortSignal.any([signal, deadline]))
     return hasMajority(nodes) ? nodes : null
-  } catch (failure) {
-    if (deadline.aborted || (failure instanceof AppError && failure.code.startsWith('swarm.'))) return null
-    throw failure
+  } catch (listError) {
+    if (deadline.aborted || (listError instanceof AppError && listError.code.startsWith('swarm.')))
+      return null
+    throw listError
   }
 }
 
@@ -137,7 +138,7 @@ const hostOf = (address: string): string => address.replace(/:\d+$/, '')
 const addressOf = ({ nodeId, nodeAddress, managers }: SwarmMembership): string =>
   managers.find((each) => each.nodeId === nodeId && nodeId !== null)?.address ?? withPort(nodeAddress)
 
-/** Falls back to comparing addresses, because a locked or failed node does not report its ID. */
+/** Whether this entry is the connected node. A locked or failed node reports no ID, so its address is compared. */
 const isSelf = (each: KnownNodeEntry, { nodeId, nodeAddress }: SwarmMembership): boolean =>
   nodeId === null ? nodeAddress !== '' && each.address === nodeAddress : each.nodeId === nodeId
 
@@ -164,7 +165,6 @@ function lastKnownManagers(membership: SwarmMembership, known: readonly KnownNod
   return [...found.values()].sort((one, other) => byName(one.name, other.name))
 }
 
-/** @param lastKnownNode the last recorded state of this node */
 function getConnectedNodeState(
   { state, manager, error }: SwarmMembership,
   lastKnownNode: KnownNodeEntry | undefined,
@@ -244,7 +244,7 @@ export async function probeManager(
 ): Promise<ProbedManager> {
   const deadline = AbortSignal.any([signal, AbortSignal.timeout(CONNECT_TIMEOUT_MS)])
   try {
-    // This is polled every few seconds, so do not retry credentials that were rejected.
+    // This check runs every few seconds, so it must not keep retrying credentials that the node has rejected.
     const host = await links.hostUnlessRefused(connectionId, manager.nodeId, deadline)
     const engine = await host.engine(deadline)
     return { ...manager, ...(await readManagerStatus(engine, swarmId, deadline)) }
@@ -298,7 +298,7 @@ export function toProbeResult(membership: SwarmMembership, swarmId: string): Pro
   return { ...defaults, ...describeInactiveManager(error) }
 }
 
-/** For a node that responds but is not participating in its swarm. `error` is Docker's message and may be empty. */
+/** Describes a node that responds but has dropped out of its swarm. `error` is Docker's message and may be empty. */
 export function describeInactiveManager(error: string): Pick<ProbedManager, 'state' | 'detail'> {
   const expired = describeExpiredCertificate(error)
   if (expired !== null) return { state: 'expired', detail: expired }

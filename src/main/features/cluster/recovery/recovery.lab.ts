@@ -33,7 +33,7 @@ describe.skipIf(!canStartLab)('quorum recovery, on the lab', { timeout: 420_000 
     const links = await swarmdeck.app.handlers.nodes.testLink({ connectionId: connection }, swarmdeck.context)
     expect(links.map(({ state }) => state.state)).toEqual(['ready', 'ready', 'ready'])
   }
-  /** After a long separation, managers took up to two minutes to reconnect (Engine 20.10). */
+  /** Uses a long timeout, because Docker 20.10 managers can take two minutes to reconnect after a long outage. */
   const waitForAllManagers = (): Promise<number> =>
     eventually(async () => {
       const now = await docker('node1', 'node', 'ls', '--format', '{{.Status}} {{.ManagerStatus}}')
@@ -223,7 +223,7 @@ describe.skipIf(!canStartLab)('quorum recovery, on the lab', { timeout: 420_000 
     expect(JSON.stringify(ended) + swarmdeck.logged.join('')).not.toContain(key)
   })
 
-  it('reports a restarted survivor as locked, and recovers it with the key', async () => {
+  it('reports the surviving manager as locked after a restart, and recovers it with the key', async () => {
     await lab.lab('start', 'node2')
     await lab.lab('start', 'node3')
     const key = await docker('node1', 'swarm', 'unlock-key', '-q')

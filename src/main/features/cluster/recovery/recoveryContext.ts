@@ -1,4 +1,4 @@
-// The input and text helpers for planning recovery steps.
+// Types and text helpers for planning the recovery from a lost quorum.
 import type { Backup, ManagerDiagnosis, Recovery } from '../../../../shared/model/swarm.ts'
 
 export type RecoveryStep = Recovery['steps'][number]
@@ -8,7 +8,10 @@ export interface ProbedManager extends ManagerDiagnosis {
   readonly leads: boolean
 }
 
-/** In every state except `outside`, the connected node is the first entry in `RecoveryContext.managers`. */
+/**
+ * The state of the node that Swarmdeck is connected to. `broken` is a manager that has dropped out of its swarm,
+ * and `outside` is not a manager. Unless it is `outside`, the node is first in `RecoveryContext.managers`.
+ */
 export type ConnectedNodeState = 'manager' | 'locked' | 'broken' | 'outside'
 
 export interface RecoveryContext {
@@ -19,7 +22,7 @@ export interface RecoveryContext {
   /** The connected node's advertised address, such as `10.0.0.11:2377`. Empty if unknown. */
   readonly address: string
   readonly managers: readonly ProbedManager[]
-  /** Nodes that are down although the swarm has quorum, typically after a forced new cluster. */
+  /** Workers that are down although the swarm has quorum, typically after a forced new cluster. */
   readonly downNodes: ReadonlyArray<{ readonly id: string; readonly hostname: string }>
   /** The swarm's most recent backup. */
   readonly backup: Pick<Backup, 'at' | 'node' | 'id'> | null
@@ -31,7 +34,7 @@ export const isUp = ({ state }: ManagerDiagnosis): boolean => state === 'connect
 export const otherManagers = ({ connected, managers }: RecoveryContext): readonly ProbedManager[] =>
   connected === 'outside' ? managers : managers.slice(1)
 
-/** Shown with an expired certificate. */
+/** Shown when a certificate has expired, because a wrong clock makes a valid certificate look expired. */
 export const wrongClockHint = 'If the node’s clock is wrong, correct it and restart Docker instead.'
 /** Strips the port: `10.0.0.11:2377` becomes `10.0.0.11`. */
 export const hostOf = (address: string): string => address.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1')

@@ -38,7 +38,7 @@ const backup = { id: 'b1', at: '2026-01-31T10:00:00.000Z', node: 'node2' }
 const connectedManager = manager(1, 'connected')
 
 describe('recovery steps', () => {
-  it('lists safe steps first and forcing last', () => {
+  it('lists safe steps first and forcing a new cluster last', () => {
     expect(
       kindsOf([
         connectedManager,
@@ -123,12 +123,12 @@ describe('recovery steps', () => {
     expect(kindsOf([], { connected: 'outside' })).toEqual([])
   })
 
-  it('mentions the backup as a fallback for forcing', () => {
+  it('mentions the backup as a fallback if forcing a new cluster fails', () => {
     const steps = recoverySteps(context([connectedManager, manager(2, 'unreachable')], { backup }))
     expect(steps.find(({ kind }) => kind === 'force')?.detail).toContain('2026-01-31 10:00 UTC')
   })
 
-  it('does not offer to force if other managers still have a leader', () => {
+  it('does not offer to force a new cluster if other managers still have a leader', () => {
     const partitioned = [
       connectedManager,
       manager(2, 'running', { leads: true }),

@@ -60,7 +60,7 @@ const recoverableStates = [
   'partDown',
   'locked',
 ] as const
-/** States from which a manager can return without rejoining. */
+/** A manager in one of these states can be recovered without leaving the swarm and joining again. */
 type RecoverableState = (typeof recoverableStates)[number]
 
 /** Returns one step per recoverable manager, ordered by state. */
@@ -102,7 +102,7 @@ function managerStep(
         title: `Restore access to ${name}`,
         detail: joinSentences(
           detail,
-          'It may still be running. Fix the login and check again, or connect with different credentials',
+          'The manager may still be running. Fix the login and check again, or connect with different credentials',
           quorumNote,
         ),
         manager: index,
@@ -206,7 +206,7 @@ function lastResort(context: RecoveryContext): RecoveryStep[] {
     const autolockNote =
       connected === 'locked'
         ? ' This requires the unlock key.'
-        : ' If autolock is on, use the button. The command alone cannot read the encrypted state and may destroy it.'
+        : ' If autolock is on, use the button instead of the command. The command cannot read the encrypted state and may destroy it.'
     const advertise = address === '' ? undefined : hostOf(address)
     const backupNote =
       backup === null ? '' : ` If this fails, you can restore the backup from ${formatUtcTime(backup.at)}.`
@@ -232,7 +232,10 @@ function lastResort(context: RecoveryContext): RecoveryStep[] {
   ]
 }
 
-/** The swarm has a leader, so the expired manager's state can be discarded. */
+/**
+ * Returns the step that rejoins a manager whose certificate has expired. Rejoining discards that manager's
+ * state, which is safe because this step is offered only while the swarm has a leader.
+ */
 
 function expiredStep(
   { name, nodeId, detail }: ProbedManager,

@@ -56,7 +56,7 @@ export function assertAddressCurrent(stale: LostAddress | null): void {
     'swarm.oldAddress',
     `${name} still advertises the old address ${old}, which it no longer has, so no node can join.`,
     {
-      hint: `Give ${name} that address again, or update the advertised address: ${commands.filter((line) => !line.startsWith('#')).join('; ')}`,
+      hint: `Assign the old address to ${name} again, or update the advertised address: ${commands.filter((line) => !line.startsWith('#')).join('; ')}`,
       details: { old, now },
     },
   )
