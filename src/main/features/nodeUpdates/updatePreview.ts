@@ -83,7 +83,7 @@ export async function previewUpdate(
     confirm: 'Update nodes',
     destructive: true,
     typedName: null,
-    note: 'Updates cannot be undone. The run refreshes the package lists, so it may find more updates.',
+    note: 'Updates cannot be undone. Swarmdeck refreshes the package lists first, so it may install more updates than are listed here.',
   }
 }
 
@@ -105,7 +105,8 @@ function describeNode(node: SwarmNode, { pending, error }: NodeUpdates, action: 
     install.length > 0 && `${formatList(install.map(({ name }) => name))}.`,
     pending.incomplete && 'An earlier installation is incomplete.',
     pending.rebootRequired && 'A reboot is required.',
-    pending.runsSwarmdeck && 'Swarmdeck runs on this node, so the node is not rebooted, and rules skip it.',
+    pending.runsSwarmdeck &&
+      'Swarmdeck runs on this node, so the node is not rebooted. Automation rules skip this node.',
     previous !== 'active' && restored,
   ]
   const count = install.length === 0 ? 'no known updates' : pluralize(install.length, 'update')

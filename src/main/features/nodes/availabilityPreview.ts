@@ -1,4 +1,5 @@
-// Previews pausing or activating a node. Drain and removal previews share some of the warnings.
+// Builds the preview for pausing or activating a node. The previews for draining and removing a node reuse
+// some of the warnings in this file.
 import type { ActionPreview, Consequence } from '../../../shared/model/operation.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
@@ -19,7 +20,7 @@ type Body = Omit<ActionPreview, 'commands' | 'asOf'>
 /** Draining is handled by `drainPreview`. */
 type Action = Pick<AvailabilityAction, 'from'> & { readonly availability: 'active' | 'pause' }
 
-/** Errors: `engine.conflict` if the availability no longer matches `from`. */
+/** Throws `engine.conflict` if the node's availability no longer matches `action.from`. */
 export function availabilityPreview(action: Action, context: NodeContext): Body {
   const { node } = context
   if (action.from !== undefined && action.from !== node.availability) {
@@ -75,7 +76,10 @@ function describePause(context: NodeContext): Consequence[] {
   ]
 }
 
-/** @param together IDs of other nodes drained at the same time, which the warning also lists */
+/**
+ * Warns if at most one active node would remain.
+ * @param together IDs of other nodes that are drained at the same time
+ */
 export function describeLastActiveNodes(
   { node, nodes }: Pick<NodeContext, 'node' | 'nodes'>,
   together: ReadonlySet<string> = new Set(),

@@ -1,4 +1,5 @@
-// Promotes and demotes nodes. Only Spec.Role is written; the managers then update their membership.
+// Promotes and demotes nodes. Swarmdeck only writes Spec.Role. Docker then adds the node to the Raft cluster,
+// or removes it, in the background.
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -43,7 +44,8 @@ export async function changeRole(
     return { ...common, follow: { kind: 'nothing', detail: `${hostname} is already a ${role}` }, undo: null }
   }
   if (role === 'worker') {
-    // Check the quorum before waiting as well as after, so that an unsafe demotion fails immediately.
+    // The first quorum check makes an unsafe demotion fail immediately. The second one catches a manager that
+    // went down during the wait.
     await guardDemotion(engine, node, force, signal)
     await waitForManagers(engine, id, signal)
     await guardDemotion(engine, node, force, signal)
@@ -53,7 +55,8 @@ export async function changeRole(
   return {
     ...common,
     follow: { kind: 'roleSettles', nodeId: id, role, connected },
-    // Offer no undo for demoting the connected node, because a worker cannot handle the request to promote it again.
+    // Demoting the node that Swarmdeck is connected to cannot be undone, because a worker cannot handle the
+    // request to promote it again.
     undo:
       connected && role === 'worker'
         ? null
@@ -65,9 +68,9 @@ type NodeRef = Pick<SwarmNode, 'id' | 'hostname'>
 const POLL_INTERVAL_MS = 500
 
 /**
- * Changes the role as part of an operation step, regardless of the current role. Retries if the connection
- * drops.
- * @returns null if the user stopped the operation first. Errors: see `changeRole`.
+ * Changes a node's role from within a multi-step operation, and retries if the connection drops. Unlike
+ * `changeRole`, it does not check the current role first. It throws the same quorum errors.
+ * @returns null if the user stopped the operation before the role was changed
  */
 export async function* changeRoleWithRetry(
   tools: StepTools,

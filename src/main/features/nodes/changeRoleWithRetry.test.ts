@@ -20,7 +20,7 @@ const startDemotion = (fake: FakeSwarm) =>
     new AbortController().signal,
   )
 
-/** Demotes node1 on a fast clock that still leaves the fake engine enough time to respond. */
+/** Demotes node1. The clock is sped up, but not so much that requests to the fake engine time out. */
 async function demoteLeader(
   fake: FakeSwarm,
 ): Promise<{ readonly messages: string[]; readonly seconds: number }> {

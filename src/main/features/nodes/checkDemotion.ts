@@ -1,5 +1,5 @@
-// Before the leader is demoted, checks that the remaining managers can elect a new one. Each manager is queried
-// directly, because the leader cannot detect a manager that has lost its peer list.
+// Before the leader is demoted, checks that the remaining managers can elect a new one. Each manager is
+// queried directly, because the leader cannot detect a manager that has lost its peer list.
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -13,10 +13,12 @@ import type { RoleAction } from './rolePreview.ts'
 const NODE_TIMEOUT_MS = 10_000
 
 /**
- * A manager that loses power just after its promotion restarts without knowing any peers (SwarmKit, seen with
- * Engine 20.10). The leader still reports it as reachable, but no new leader could be elected. This calls
- * GET /nodes on each remaining manager; those that Swarmdeck cannot connect to are assumed to be fine.
- * Errors: `swarm.quorumAtRisk`, and the errors of `getNode`.
+ * A manager that loses power just after its promotion restarts without any record of the other managers (seen
+ * with Engine 20.10). The leader still reports it as reachable, but it cannot help elect a new leader. To
+ * detect this, GET /nodes is called on each remaining manager. If Swarmdeck cannot connect to a manager, that
+ * manager is assumed to be healthy.
+ *
+ * Throws `swarm.quorumAtRisk` if too few healthy managers would remain. Errors from `getNode` are passed on.
  */
 export async function checkDemotion(
   engine: Engine,

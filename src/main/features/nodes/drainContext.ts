@@ -12,7 +12,10 @@ import type { DrainContext } from './drainPlan.ts'
 import type { DrainAction } from './drainPreview.ts'
 import type { RemoveAction } from './removePlan.ts'
 
-/** Ignores nodes in `together` that are no longer in the swarm. Errors: `engine.notFound`. */
+/**
+ * Throws `engine.notFound` if the node to drain does not exist. Nodes listed in `together` are ignored if
+ * they have left the swarm.
+ */
 export async function readDrainContext(
   engine: Engine,
   state: ClusterState,
@@ -26,7 +29,7 @@ export async function readDrainContext(
   ])
   const nodes = new Map(all.map((each) => [each.id, each]))
   const names = { service: () => undefined, nodeName: () => node.hostname }
-  // The desired state of a job's tasks is `complete`.
+  // Include `complete`, because that is the desired state of a job's tasks even while they are running.
   const filters = { node: [node.id], 'desired-state': ['running', 'complete'] }
   const currentTasks = liveTasks(await readTasks(engine, filters, names, signal))
   const cachedTasks = [...state.tasks.values()]

@@ -46,13 +46,13 @@ export function describeDrain(
   ]
 }
 
-/** A replicated service whose tasks are not replaced. */
+/** True for a replicated service whose restart condition is `none`, so that its tasks are not replaced. */
 const isNotRestarted = ({ fate, service }: ServiceMove): boolean =>
   fate === 'ends' && service.mode.kind === 'replicated'
 const countTasks = (moves: readonly ServiceMove[]): number => moves.reduce((sum, { tasks }) => sum + tasks, 0)
 const formatNames = (moves: readonly ServiceMove[]): string =>
   formatList(moves.map(({ service }) => service.name))
-/** Returns entries such as `cache of web`. */
+/** Labels each volume or path with its service, for example "cache of web". */
 const listPerService = (
   moves: readonly ServiceMove[],
   getItems: (move: ServiceMove) => readonly string[],

@@ -68,7 +68,7 @@ test('nodes drained together share the remaining capacity', async () => {
   expect(await previewLines(fake, drain('node3', 'node2'))).toContain('web: no other node can run its task.')
 })
 
-test('only the first node reports the downtime of a service that runs solely on the drained nodes', async () => {
+test('if a service runs only on the drained nodes, its downtime is reported for the first node only', async () => {
   const fake = await startSwarm({ nodes: threeNodes(), services: [rawService('web', 2)], tasks: spread() })
   expect(await previewLines(fake, drain('node2', 'node3'))).toContain('web will be down briefly.')
   expect(await previewLines(fake, drain('node3', 'node2'))).not.toContain('web will be down briefly.')

@@ -77,7 +77,8 @@ export async function drainNode(
     warnings: action.scaleUpFirst
       ? plan.notScaled.map(({ name, why }) => `${name} is not scaled up first: ${why}`)
       : [],
-    // Omits `from`, so that undo works whether the node ended up paused or drained.
+    // The undo action sets no expected availability (`from`), so it works whether the node ended up paused or
+    // drained.
     undo: previous === 'drain' ? null : { kind: 'node.availability', node: id, availability: previous },
     action: { ...action, node: hostname, from: previous },
     commands: drainCommands(getNodeReference(node, context.nodes.values()), scaleUps),
@@ -109,10 +110,13 @@ export function unpauseOnQuit(node: SwarmNode): Pick<AcceptedAction, 'leftovers'
   }
 }
 
-/** Shared by the steps of a drain or removal. `summary` describes the node's current state as a clause. */
+/**
+ * Mutable state that the steps of a node drain or removal share. `summary` describes the node's current
+ * state, for example "node3 is paused".
+ */
 export interface NodeOperationStatus {
   summary: string
-  /** The leave request could not be sent to the node. */
+  /** True if Swarmdeck could not send the node the request to leave the swarm. */
   leaveSkipped?: boolean
   /** The node's address now belongs to another server, or the server rejoined as a new node. */
   replaced?: boolean
@@ -120,7 +124,9 @@ export interface NodeOperationStatus {
   demoted?: boolean
 }
 
-/** Errors: `engine.conflict` if the availability no longer matches `from`. */
+/**
+ * Throws `engine.conflict` if someone else has changed the availability, so that it no longer matches `from`.
+ */
 async function setAvailability(
   engine: Engine,
   { id }: SwarmNode,
@@ -133,7 +139,7 @@ async function setAvailability(
     id,
     (raw) => {
       const current = raw.Spec.Availability ?? 'active'
-      // An earlier attempt may have succeeded even though its response was lost.
+      // Accept the target value too, because an earlier attempt may have succeeded and lost its response.
       if (current !== from && current !== availability) {
         throw staleValueError(`The availability of ${hostnameOf(raw)}`, from, current)
       }
@@ -143,7 +149,9 @@ async function setAvailability(
   )
 }
 
-/** Shows a change that Docker accepted before the steps started. */
+/**
+ * A step that does no work. It lists a change in the progress view that was made before the steps started.
+ */
 const completedStep = (title: string, detail: string): Step => ({
   title,
   async *run() {
@@ -195,7 +203,7 @@ export function waitUntilEmptyStep(node: SwarmNode, { moves }: DrainPlan, status
     },
   }
 
-  /** Services that left this node and have a task that cannot be scheduled. */
+  /** Names the services whose tasks were moved off this node but cannot be scheduled anywhere else. */
   function findUnscheduledServices(tools: StepTools): string[] {
     const pending = [...tools.state().tasks.values()].filter(
       ({ phase, error }) => phase === 'pending' && error !== null,
@@ -208,7 +216,9 @@ export function waitUntilEmptyStep(node: SwarmNode, { moves }: DrainPlan, status
   }
 }
 
-/** Returns `superseded` if someone else removed the node or changed its availability. Rethrows other errors. */
+/**
+ * Returns `superseded` if someone else removed the node or changed its availability. Rethrows other errors.
+ */
 function toSupersededOutcome(error: unknown, { hostname }: SwarmNode, status: NodeOperationStatus): Outcome {
   if (!(error instanceof AppError)) throw error
   if (error.code !== 'engine.notFound' && error.code !== 'engine.conflict') throw error

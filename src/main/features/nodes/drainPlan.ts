@@ -23,21 +23,22 @@ import { isDatabase } from '../../../shared/databases/databasePorts.ts'
 export interface DrainContext {
   readonly node: SwarmNode
   readonly nodes: ReadonlyMap<string, SwarmNode>
-  /** Ids of other nodes drained at the same time. */
+  /** IDs of other nodes drained at the same time. */
   readonly together: ReadonlySet<string>
   readonly services: ReadonlyMap<string, Service>
   /** Unfinished tasks of all services. */
   readonly tasks: readonly Task[]
 }
 
-/** One service with tasks on the node. */
+/** Predicts what happens to one service's tasks when their node is drained. */
 export interface ServiceMove {
   readonly service: Service
   /** Number of the service's tasks on the node. */
   readonly tasks: number
   /**
-   * `moves`: replacements start on other nodes, capacity permitting. `ends`: there are no replacements, because
-   * the service is global or never restarts. `finishes`: the service is a job, which a drain does not stop.
+   * `moves`: replacements start on other nodes, capacity permitting. `ends`: there are no replacements,
+   * because the service is global or never restarts. `finishes`: the service is a job, which a drain does not
+   * stop.
    */
   readonly fate: 'moves' | 'ends' | 'finishes'
   /** Number of tasks that currently fit on other nodes. */
@@ -53,9 +54,9 @@ export interface ServiceMove {
   /** Bind-mounted paths that stay behind. They must also exist on the new node. */
   readonly hostPaths: readonly string[]
   /**
-   * True if all running tasks of the service are on this node. The service is then down until a replacement
-   * starts. The tasks may also be spread over several nodes that are drained together. The value is then true
-   * only for the first of those nodes, which handles the scale-up.
+   * True if all running tasks of the service are on this node, so the service is down until a replacement
+   * starts. If several nodes are drained together and hold all of the tasks between them, this is true only
+   * for the node with the lowest ID, so that the service is scaled up only once.
    */
   readonly runsOnlyHere: boolean
 }
@@ -68,12 +69,14 @@ export interface ScaleUp {
   readonly to: number
 }
 
-/** Data that does not depend on the drained node, so it can be built once and reused for many nodes. */
+/**
+ * Lookup tables of where tasks currently run. They are built once and reused to plan the drain of any node.
+ */
 export interface PlacementIndex {
   readonly loads: Map<string, Load>
-  /** Counts of running and starting tasks, by node id and then service id. */
+  /** The number of running and starting tasks, keyed by node ID and then by service ID. */
   readonly tasks: ReadonlyMap<string, ReadonlyMap<string, number>>
-  /** Ids of the nodes with running tasks, by service id. */
+  /** Maps each service ID to the IDs of the nodes on which the service is running. */
   readonly runsOn: ReadonlyMap<string, ReadonlySet<string | null>>
   /** Nodes that are eligible for a service, regardless of their current load. */
   readonly suitable: (service: Service) => readonly SwarmNode[]
@@ -84,11 +87,11 @@ export interface DrainPlan {
   readonly scaleUps: readonly ScaleUp[]
   /** Services that cannot be scaled up first and will have downtime. */
   readonly notScaled: ReadonlyArray<{ readonly name: string; readonly why: string }>
-  /** Other nodes are drained at the same time. */
+  /** True if other nodes are drained at the same time. */
   readonly hasOtherNodes: boolean
 }
 
-/** A cluster can have 100,000 tasks, so they are indexed in batches. */
+/** A cluster can have 100,000 tasks, so indexing pauses after each batch to avoid blocking the event loop. */
 const TASKS_PER_BATCH = 1_000
 
 export function* buildPlacementIndex(
@@ -122,7 +125,7 @@ export function* buildPlacementIndex(
 const isSuitable = (node: SwarmNode, service: Service): boolean =>
   findPlacementFailure(node, service) === null
 
-/** A prediction from the current state. Docker's scheduler makes the actual decision. */
+/** The plan is only a prediction. Docker's scheduler decides where the tasks actually go. */
 export function* planDrain(context: DrainContext): SliceableWork<DrainPlan> {
   const { together } = context
   const moves = yield* planMoves(context, yield* buildPlacementIndex(context))
@@ -162,14 +165,18 @@ export function* planMoves(
     }
     return moves
   }
-  // Nodes drained together compete for the remaining capacity, so first place the tasks of nodes with lower IDs.
+  // Nodes drained together compete for the remaining capacity, so first place the tasks of nodes with lower
+  // IDs.
   for (const id of earlierNodeIds(context)) yield* movesFrom(id)
   const moves = yield* movesFrom(node.id)
   capacity.releaseAll()
   return moves.sort((a, b) => byName(a.service.name, b.service.name))
 }
 
-/** The nodes in the same drain that have a lower ID. Ordering by ID keeps the plans of all these nodes consistent. */
+/**
+ * Returns the IDs of the nodes that are drained together with `node` and sort before it. Each node is planned
+ * separately, so a fixed order keeps their plans consistent.
+ */
 const earlierNodeIds = ({ node, together }: DrainContext): string[] =>
   [...together].filter((id) => id < node.id).sort()
 
@@ -217,7 +224,7 @@ export function* planSingleNodeMoves(
   return moves
 }
 
-/** Adds two loads to get a node's worst case. Per-service task counts are kept only for `serviceId`. */
+/** Adds up the loads of two nodes. In the result, the `tasks` map has an entry only for `serviceId`. */
 function addLoads(load: Load | undefined, more: Load, serviceId: string): Load {
   if (load === undefined) return more
   const generic = new Map(load.generic)
@@ -307,8 +314,8 @@ const findDataLeftBehind = (
 })
 
 /**
- * Mirrors what SwarmKit does with the tasks of a drained node. Its jobs orchestrator ignores drains, and only
- * rechecks the nodes of a global job when one of the job's tasks finishes.
+ * Mirrors what SwarmKit does with the tasks of a drained node. Job tasks keep running, because SwarmKit
+ * ignores drains for jobs. It rechecks the nodes of a global job only when one of the job's tasks finishes.
  */
 function fateOf({ mode, restart }: Service): ServiceMove['fate'] {
   if (isJob({ mode })) return 'finishes'

@@ -36,12 +36,19 @@ export const acceptsTasks = ({ state, availability }: SwarmNode): boolean =>
 
 export interface ServiceImpact {
   readonly move: ServiceMove
-  /** `fewer`: keeps running with fewer replicas. `moves`: other nodes take over the tasks. */
+  /**
+   * `down`: the service stops and cannot restart elsewhere. `interrupted`: it is down until a replacement
+   * task starts. `fewer`: it keeps running with fewer replicas. `moves`: it keeps running normally on other
+   * nodes.
+   */
   readonly outcome: 'down' | 'interrupted' | 'fewer' | 'moves'
   readonly remaining: number
 }
 
-/** Returns null for jobs, whose tasks are not replicas. A global service loses only this node's task. */
+/**
+ * Predicts how the failure of `node` affects a service. Returns null for jobs. A global service is never
+ * reported as short of replicas, because it is meant to run only one task per available node.
+ */
 export function impactOf(
   move: ServiceMove,
   node: SwarmNode,
@@ -69,8 +76,8 @@ const obstacleRemedies: Readonly<Partial<Record<Obstacle, string>>> = {
   platform: 'Build the image for the other nodes’ architectures too.',
   plugin: 'Install the plugin on a second node.',
   hostPort: 'Free the port on a second node.',
-  full: 'Increase its maximum replicas per node, or add a node.',
-  resources: 'Free capacity on another node, lower its reservation, or add a node.',
+  full: 'Increase the service’s maximum replicas per node, or add a node.',
+  resources: 'Free capacity on another node, lower the service’s resource reservations, or add a node.',
 }
 
 /** Explains why no other node can run the service's tasks. */
@@ -89,8 +96,8 @@ export function placementCauses(
       (constraint) => !available.some((each) => meetsConstraints(each.node, [constraint])),
     )
     const blocking = unmet.length === 0 ? service.constraints : unmet
-    // App deploys put this label on the nodes that have the app's image. Do not suggest adding it manually, because
-    // tasks would fail on a node without the image.
+    // When Swarmdeck deploys an app, it puts this label on the nodes that have the app's image. Do not
+    // suggest adding the label manually, because tasks would fail on a node without the image.
     if (blocking.some((each) => each.startsWith(`node.labels.${imageLabelPrefix}`))) {
       const remedy =
         'Connect another node on the Nodes page, then deploy the app again to copy the image to that node.'
@@ -128,7 +135,7 @@ function constraintRemedy(constraints: readonly string[]): string {
   return 'Make a second node meet the constraint, or remove the constraint.'
 }
 
-/** Lists everything that ties a service to this node, each with a fix. */
+/** Lists the reasons why a service depends on this node, each with a suggested fix. */
 export function causesOf({ move, outcome }: ServiceImpact, context: DrainContext): FailureCause[] {
   const { service, fate, tasks } = move
   const { node } = context

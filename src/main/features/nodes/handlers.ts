@@ -1,4 +1,5 @@
-// Node reads are not cached. Changes to a node's connection settings are written to the audit log.
+// API handlers for nodes. Node data is read from Docker on every request, not from a cache. Changes to the
+// way Swarmdeck connects to a node are written to the audit log.
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import type { NodeLink } from '../../../shared/model/nodeLink.ts'
 import type { NodeLinks } from '../../core/nodeLinks/nodeLinks.ts'

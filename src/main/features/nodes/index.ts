@@ -1,4 +1,4 @@
-// Nodes and the network tests between them.
+// Sets up the actions and API handlers for nodes, and starts the scheduled network tests between nodes.
 import type { Core } from '../../core/core.ts'
 import { bindTools } from '../../core/actions/defineAction.ts'
 import { nodesHandlers } from './handlers.ts'
@@ -59,7 +59,7 @@ export { getSinglePointsOfFailure } from './singlePointsOfFailure.ts'
 export { mergeLabels } from './updateNode.ts'
 
 interface NodesFeatureDeps {
-  /** Ids of the connections whose network is tested in the background. */
+  /** Returns the connection IDs of the clusters whose network this process tests on a schedule. */
   readonly watched: () => readonly string[]
 }
 

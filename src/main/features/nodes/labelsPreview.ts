@@ -8,7 +8,7 @@ import type { NodeContext } from './availabilityPreview.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
 import { liveTasks } from '../services/index.ts'
 
-/** @param after the labels the node would have */
+/** @param after the node's complete set of labels after the change */
 export function labelsPreview(
   after: Readonly<Record<string, string>>,
   { node, tasks, services }: Pick<NodeContext, 'node' | 'tasks' | 'services'>,

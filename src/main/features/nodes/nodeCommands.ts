@@ -3,7 +3,10 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 
 type NodeRef = Pick<SwarmNode, 'id' | 'hostname'>
 
-/** Names a node in Docker commands. Uses the id if the hostname is ambiguous, as it is after a node rejoins. */
+/**
+ * Returns the hostname to use for a node in Docker commands. Falls back to the ID if another node has the
+ * same hostname, which happens after a server rejoins the swarm.
+ */
 export function getNodeReference({ id, hostname }: NodeRef, nodes: Iterable<NodeRef>): string {
   const isShared = [...nodes].some((other) => other.id !== id && other.hostname === hostname)
   return isShared || hostname === '' ? id : hostname

@@ -39,7 +39,7 @@ const failureOf = (name: string, state: ReturnType<typeof createState>) => {
 const findingLines = (name: string, state: ReturnType<typeof createState>) =>
   failureOf(name, state).findings.map(({ tone, text }) => `${tone}: ${text}`)
 
-test('a pinned database stays down while other services move to other nodes', () => {
+test('a database that is constrained to the failed node stays down while other services move', () => {
   const ssd = [...threeManagers, nodeOf('node4', { labels: { disk: 'ssd' } }), nodeOf('node5')]
   const state = createState(
     [
@@ -76,7 +76,7 @@ test('a pinned database stays down while other services move to other nodes', ()
   expect(findingLines('node1', state)).toEqual(['ok: The other 2 managers keep the swarm working.'])
 })
 
-test('an app whose image only one node has needs another deploy, not a label', () => {
+test('suggests redeploying, not adding a node label, if only one node has an app’s image', () => {
   const label = 'swarmdeck.app.shop.aaaaaaaaaaaa'
   const nodes = [...threeManagers, nodeOf('node4', { labels: { [label]: '1' } }), nodeOf('node5')]
   const shop = serviceOf('shop', requirementsOf({ Placement: { Constraints: [`node.labels.${label}==1`] } }))

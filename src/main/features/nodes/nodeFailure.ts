@@ -1,4 +1,4 @@
-// Predicts what would happen if a node failed now. Uses only the cluster state and contacts no node.
+// Predicts what would happen if a node failed now. Reads only the cached cluster state and sends no requests.
 import type { FailureFinding, NodeFailure } from '../../../shared/model/nodeFailure.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { hostPortsOf } from '../../../shared/swarm/placement.ts'
@@ -237,13 +237,13 @@ function dataFindings(
           finding(
             'idle',
             `The local volumes of replicas on ${host} become unavailable.`,
-            `${others}: ${data.filter(({ only }) => !only).length === 1 ? 'it runs' : 'they run'} on other nodes too, each with its own volume.`,
+            `${others}: ${data.filter(({ only }) => !only).length === 1 ? 'this service runs' : 'these services run'} on other nodes too, and each node has its own volume.`,
           ),
         ]),
   ]
 }
 
-/** For example `2026-01-31 10:00 UTC`. */
+/** Formats an ISO timestamp as `2026-01-31 10:00 UTC`. */
 const formatUtcMinute = (at: string): string => `${at.slice(0, 10)} ${at.slice(11, 16)} UTC`
 
 /** Docker does not reschedule a job's tasks when their node goes down. */

@@ -3,9 +3,11 @@ import type { OverlayTest } from '../../../shared/model/networkTest.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 
 export interface NodeTools extends ActionTools {
-  /** Network tests between nodes. */
   readonly network: {
-    /** The fix that the latest test suggests for a blocked port. */
+    /**
+     * Returns the firewall fix that the latest network test suggested for this port, or null if there is
+     * none.
+     */
     remedy(nodeId: string, port: string): Remedy | null
     test(): Promise<unknown>
     addOverlay(test: OverlayTest): void

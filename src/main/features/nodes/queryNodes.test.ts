@@ -14,7 +14,7 @@ beforeAll(async () => {
 afterAll(() => fake.close())
 beforeEach(() => {
   vi.useFakeTimers()
-  // AbortSignal.timeout ignores fake timers.
+  // AbortSignal.timeout ignores fake timers, so replace it with a version that uses setTimeout.
   vi.spyOn(AbortSignal, 'timeout').mockImplementation((ms) => {
     const controller = new AbortController()
     setTimeout(() => controller.abort(), ms)

@@ -10,18 +10,21 @@ import { toAppError } from '../../core/docker/toAppError.ts'
 import { findShareHang } from '../../core/state/health/shareMounts.ts'
 
 const MAX_CONCURRENT_NODES = 8
-/** Throttles updates: the pause after a yield is this multiple of the time the consumer took to process it. */
+/**
+ * Limits the time spent on partial results. If the caller takes 10 ms to process a result, the next partial
+ * result is delayed by 10 ms times this factor.
+ */
 const YIELD_PAUSE_FACTOR = 5
 /**
- * This long before a request times out, Swarmdeck checks for a hung network share. The timeout error can
- * then name the cause.
+ * A hung network share can make Docker stop responding. Swarmdeck checks the node's shares this long before
+ * the query times out, so that the timeout error can name the cause.
  */
 const SHARE_CHECK_LEAD_MS = 10_000
 
 export interface NodeQuery<T> {
   readonly nodes: readonly SwarmNode[]
   readonly tools: Pick<ActionTools, 'nodeHost'>
-  /** Used in error messages, for example `the volumes`. */
+  /** Describes the queried data in error messages, for example `the volumes`. */
   readonly subject: string
   /** Applies to each node separately. */
   readonly timeoutMs: number
@@ -29,15 +32,15 @@ export interface NodeQuery<T> {
 }
 
 export interface NodeQueryResults<T> {
-  /** Sorted by hostname. */
+  /** The status of the query on each node, sorted by hostname. */
   readonly readings: readonly NodeReadStatus[]
   readonly found: ReadonlyArray<{ readonly node: SwarmNode; readonly answer: T }>
   readonly ended: boolean
 }
 
 /**
- * Yields immediately, then as nodes respond, until all have responded or `signal` aborts. A node's failure is
- * reported in `readings` instead of thrown.
+ * Yields an initial result immediately, and an updated result as nodes respond. Stops when all nodes have
+ * responded or `signal` aborts. If a node fails, its error is reported in `readings` instead of thrown.
  */
 export async function* queryNodes<T>(
   { nodes: unsortedNodes, tools, subject, timeoutMs, query }: NodeQuery<T>,

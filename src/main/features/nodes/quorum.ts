@@ -7,7 +7,7 @@ import { formatList } from '../../core/actions/consequence.ts'
 export interface Quorum {
   readonly managers: number
   readonly answering: number
-  /** A majority of `managers`. */
+  /** The number of managers that must be available for a quorum, which is a majority. */
   readonly needed: number
 }
 
@@ -23,13 +23,16 @@ export interface Demotion {
 }
 
 /**
- * Checks the node state as well as its reachability. After a manager loses power, Docker can still report it as
- * reachable for about 30 seconds, even though its state is no longer `ready`.
+ * Checks the node state as well as its reachability. After a manager loses power, Docker can still report it
+ * as reachable for about 30 seconds, even though its state is no longer `ready`.
  */
 export const isAvailableManager = (node: SwarmNode): boolean =>
   node.manager?.reachability === 'reachable' && node.state === 'ready'
 
-/** `unknown` does not count, because every node is briefly `unknown` after a leader change. */
+/**
+ * A node in the `unknown` state is not considered down, because all nodes are briefly `unknown` after a
+ * leader change.
+ */
 const isConfirmedDown = ({ state, manager }: SwarmNode): boolean =>
   state === 'down' || manager?.reachability === 'unreachable'
 
@@ -61,11 +64,12 @@ export function simulateDemotion(nodes: Iterable<SwarmNode>, id: string): Demoti
   }
 }
 
-/** Error details that tell the interface it can offer to retry with `force`. */
+/** Add this to an error's details to let the UI offer a retry with `force`. */
 export const forcible = { forcible: true } as const
 
 /**
- * Errors: `swarm.quorumAtRisk` unless `force` is set; `swarm.lastManager` even with `force`.
+ * Throws `swarm.quorumAtRisk` if the demotion would break the quorum, unless `force` is set. Throws
+ * `swarm.lastManager` for the last manager, even if `force` is set.
  * @param operation the subject of the error message, such as `Demoting node2`
  */
 export function guardQuorum(

@@ -1,4 +1,5 @@
-// Checks whether Docker on a node is directly reachable, for requests that a manager cannot forward.
+// Checks whether Swarmdeck can connect directly to Docker on a node. Some requests, such as leaving the
+// swarm, cannot be sent through a manager.
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { readMembership } from '../../core/docker/swarmMembership.ts'
@@ -10,10 +11,13 @@ export type NodeReachability =
   | { readonly kind: 'reached'; readonly address: string }
   | { readonly kind: 'failed'; readonly error: AppError }
 
-/** Docker does not report its node id in these states. */
+/** Docker does not report its node ID while its local swarm state is one of these. */
 const statesWithoutNodeId: ReadonlySet<unknown> = new Set(['locked', 'error', 'pending'])
 
-/** Whether the address now belongs to another node, or to a server that is not in a swarm. */
+/**
+ * Whether a connection error shows that the node's address now belongs to another node, or to a server
+ * outside any swarm.
+ */
 export const isDifferentNode = ({ code, details }: AppError): boolean =>
   code === 'nodeLink.otherMachine' &&
   (details?.['nodeId'] !== '' || !statesWithoutNodeId.has(details['state']))
@@ -42,7 +46,8 @@ export async function checkReachability(
         return { kind: 'failed', error: new AppError('timeout', 'The connection to the node timed out.') }
       }
       if (!(error instanceof AppError)) throw error
-      // Retry if the node is not found: a new node appears in the cached cluster state only after a short delay.
+      // Retry if the node is not found: a new node appears in the cached cluster state only after a short
+      // delay.
       if (error.code !== 'engine.notFound') return { kind: 'failed', error }
       await pause(RETRY_DELAY_MS, timeoutSignal)
     }

@@ -77,7 +77,7 @@ test('warns about downtime and data that stays behind', () => {
     expect.stringMatching(/^2 tasks of db restart, all at once/),
     'db is unavailable during the restart. All of its old tasks stop before the first new one runs.',
     'Local volumes of db stay where they are. A task that moves starts with an empty pg.',
-    'Host path data of db does not move. Every node that it can run on must have /srv/wal.',
+    'Host path data of db does not move. Every node that can run the service must have /srv/wal.',
   ])
 })
 

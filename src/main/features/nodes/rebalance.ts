@@ -20,7 +20,10 @@ import {
 import { rebalanceCommands, getSkipReason, type RebalanceAction } from './rebalancePreview.ts'
 import { readRebalanceContext } from './rebalanceContext.ts'
 
-/** Changes nothing before the first step. Errors: `engine.notFound` if none of the services exists. */
+/**
+ * Prepares one restart step per service. Nothing changes until the caller runs the steps. Throws
+ * `engine.notFound` if none of the services exists.
+ */
 export async function rebalance(
   engine: Engine,
   action: RebalanceAction,
@@ -65,7 +68,8 @@ function restartStep(service: Service, onDone: () => void): Step {
   return {
     title: `Restart ${name}`,
     async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
-      // A service that the preview listed as skipped stays skipped, even if it could be restarted now.
+      // A service that could not be restarted when the rebalance began is skipped, even if that has changed
+      // since.
       const skipReason = getSkipReason(service)
       if (skipReason !== null) return { state: 'skipped', detail: skipReason }
       const restart = restartOnce(id)
@@ -78,7 +82,7 @@ function restartStep(service: Service, onDone: () => void): Step {
         return { state: 'skipped', detail: 'Someone else removed the service' }
       }
       const result = yield* watch(tools, signal, watchServiceUpdate(id, false))
-      // Docker continues the update even though the operation was stopped.
+      // The user stopped the rebalance. Docker still finishes restarting this service.
       if (result === null) return { state: 'stopped' }
       if (result.state === 'converged') {
         onDone()
@@ -93,9 +97,11 @@ function restartStep(service: Service, onDone: () => void): Step {
 }
 
 /**
- * Restarts a service by incrementing ForceUpdate. A retry after a lost response does not increment it again.
- * The service is checked again first, because minutes may have passed since it was selected. If it must now
- * be skipped, the reason is returned.
+ * Returns a function that restarts a service by incrementing ForceUpdate. The function is safe to retry
+ * after a lost response, because it increments the counter only once.
+ *
+ * Minutes may have passed since the rebalance began, so the function first checks the service again. It
+ * returns the reason if the service must be skipped, and null otherwise.
  */
 function restartOnce(id: string): (engine: Engine, signal: AbortSignal) => Promise<string | null> {
   let targetCounter: number | null = null

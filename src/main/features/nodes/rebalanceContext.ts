@@ -10,8 +10,8 @@ import { specFacts, getSpec } from '../services/index.ts'
 import type { RebalanceContext } from './rebalancePreview.ts'
 
 /**
- * Reads the services, their tasks and the nodes from Docker. Tasks of other services come from `state`.
- * Errors: `engine.notFound` if none of the services exists.
+ * Reads the requested services, their tasks and all nodes from Docker. Tasks of other services come from the
+ * cached `state`. Throws `engine.notFound` if none of the requested services exists.
  */
 export async function readRebalanceContext(
   engine: Engine,

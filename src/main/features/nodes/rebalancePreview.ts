@@ -16,9 +16,9 @@ export interface RebalanceContext {
   /** The requested services that still exist. */
   readonly services: readonly Service[]
   readonly nodes: readonly SwarmNode[]
-  /** Unfinished tasks, by service id. */
+  /** Unfinished tasks, by service ID. */
   readonly tasks: ReadonlyMap<string, readonly Task[]>
-  /** Resources reserved by the tasks of all services, by node id. */
+  /** Resources reserved by the tasks of all services, by node ID. */
   readonly loads: ReadonlyMap<string, Load>
   readonly facts: ReadonlyMap<string, SpecFacts>
 }
@@ -113,7 +113,7 @@ function describeRestart(service: Service, { nodes, tasks, loads, facts }: Rebal
           consequence(
             'warn',
             `Host path data of ${name} does not move.`,
-            `Every node that it can run on must have ${formatList(paths)}.`,
+            `Every node that can run the service must have ${formatList(paths)}.`,
           ),
         ]
       : []),

@@ -1,5 +1,5 @@
-// Tests removing a node that is reported as down. If the node is reachable, it is told to leave. It is
-// removed from the node list even if another server has replaced it.
+// Tests removing a node that is reported as down. If Swarmdeck can still reach the node, it makes the node
+// leave the swarm. The node's entry is deleted even if its address now belongs to another server.
 import { beforeAll, expect, test, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'

@@ -18,7 +18,10 @@ import { planRemoval, type RemoveAction } from './removePlan.ts'
 import { waitUntilDownStep, demoteStep, drainStep, leaveStep, removeStep } from './removeSteps.ts'
 import { hasRestrictedPorts, removeRulesStep, revokeNodeStep } from './network/firewall/removalSteps.ts'
 
-/** Changes nothing before the first step. Errors: see `planRemoval` and `checkDemotion`. */
+/**
+ * Prepares the steps of the removal. Nothing changes until the caller runs them. Errors from `planRemoval`
+ * and `checkDemotion` are passed on.
+ */
 export async function removeNode(
   engine: Engine,
   action: RemoveAction,
@@ -74,8 +77,8 @@ export async function removeNode(
 }
 
 /**
- * Describes the node's state. The text mentions a completed demotion, so that the user knows to promote the
- * node again.
+ * Describes the state in which an unfinished removal left the node. If the node was already demoted, the
+ * text says so, because the user may want to promote it again.
  */
 const describeStatus = ({ summary, demoted }: NodeOperationStatus): string =>
   demoted === true ? `${summary}; it was demoted to worker` : summary

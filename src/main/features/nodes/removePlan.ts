@@ -11,7 +11,7 @@ export type RemoveAction = ActionOf<'node.remove'>
 export interface RemoveContext {
   readonly node: SwarmNode
   readonly nodes: ReadonlyMap<string, SwarmNode>
-  /** Id of the node that Swarmdeck is connected to. */
+  /** The ID of the node that Swarmdeck is connected to. */
   readonly connected: string | null
 }
 
@@ -19,15 +19,21 @@ export interface RemovePlan {
   readonly demote: boolean
   /** Only a ready node can be drained. The tasks of a down node have already been rescheduled. */
   readonly drain: boolean
-  /** The managers report the node as down. If it is still directly reachable, it is forced to leave. */
+  /**
+   * True if the managers report the node as down. If Swarmdeck can still reach the node, it uses `swarm leave
+   * --force`.
+   */
   readonly isDown: boolean
   /**
-   * `told`: Swarmdeck connects to the node and makes it leave. `down`: the node is down and unreachable.
-   * `replaced`: the node is down, and its address may belong to another node, which must not leave.
-   * `unreached`: the node is removed without being notified.
+   * How the node leaves the swarm:
+   * - `told`: Swarmdeck connects to the node and makes it leave.
+   * - `down`: the node is down and unreachable, so only its entry is deleted.
+   * - `replaced`: like `down`, but the address may now belong to another node, which must stay in the swarm.
+   * - `unreached`: the node is up but Swarmdeck cannot connect to it, so it is removed without being
+   * notified.
    */
   readonly leave: 'told' | 'down' | 'replaced' | 'unreached'
-  /** A phrase for hints that says where to run `docker swarm leave` manually. */
+  /** Completes the hint "Run docker swarm leave …", for example with "on it". */
   readonly leaveLocation: string
 }
 
@@ -35,7 +41,7 @@ export interface RemovePlan {
  * Throws `input.invalid` for the node that Swarmdeck is connected to, and `swarm.lastManager` for the last
  * manager. Without `force`, throws `swarm.quorumAtRisk` if quorum would be lost. Without `force`, also
  * throws the connection error if the node is up but unreachable.
- * @param reachability null for the connected node
+ * @param reachability null if `node` is the node that Swarmdeck is connected to
  */
 export function planRemoval(
   { force }: Pick<RemoveAction, 'force'>,

@@ -12,7 +12,7 @@ import { describeHandover, describeQuorumAfterDemotion } from './quorumEffects.t
 import { isDifferentNode, type NodeReachability } from './reachability.ts'
 import { planRemoval, type RemoveAction, type RemovePlan, type RemoveContext } from './removePlan.ts'
 
-/** Errors: see `planRemoval`. */
+/** Throws the errors of `planRemoval` if the node cannot be removed. */
 export function* removePreview(
   action: RemoveAction,
   context: DrainContext & RemoveContext,
@@ -41,8 +41,8 @@ export function* removePreview(
         ? [
             consequence(
               'ok',
-              `${hostname} is removed from the swarm port rules of the other nodes.`,
-              'If it leaves the swarm, its own swarm port rules are removed too.',
+              `The firewalls of the other nodes stop allowing ${hostname} on the swarm ports.`,
+              'If the node leaves the swarm, Swarmdeck also removes the swarm port rules from its firewall.',
             ),
           ]
         : []),
@@ -119,8 +119,8 @@ function describeLeave(
 }
 
 /**
- * Omits errors that claim the address belongs to a different server. A locked node causes the same error,
- * because it does not report its ID.
+ * Returns the connection error to show to the user. `nodeLink.otherMachine` is hidden because it could be
+ * misleading: a locked node does not report its ID, so it looks like a different server.
  */
 const describeConnectionFailure = (reachability: NodeReachability | null): string =>
   reachability?.kind === 'failed' && reachability.error.code !== 'nodeLink.otherMachine'
@@ -129,8 +129,8 @@ const describeConnectionFailure = (reachability: NodeReachability | null): strin
 
 /**
  * The Docker CLI equivalent of a removal.
- * @param node hostname or id
- * @param address for example `root@10.0.0.13`, or null if unknown
+ * @param node the node's hostname or ID
+ * @param address the node's SSH address, such as `root@10.0.0.13`, or null if it is unknown
  */
 export function removeCommands(
   node: string,
@@ -147,7 +147,7 @@ export function removeCommands(
   ]
 }
 
-/** Converts an address with jump hosts, such as `a through b, c`, to ssh arguments. */
+/** Converts a display address such as `target through jump1, jump2` to ssh arguments. */
 function toSshArgs(address: string): string[] {
   const [target = '', hops] = address.split(' through ')
   const [, host = target, port] = /^(.*[^:\]]):(\d+)$/.exec(target) ?? []

@@ -16,7 +16,7 @@ import { describeRoleEffects, type RoleContext } from './roleEffects.ts'
 export type RoleAction = ActionOf<'node.role'>
 
 export interface ConnectedNode {
-  /** Id of the node that Swarmdeck is connected to. */
+  /** The ID of the node that Swarmdeck is connected to. */
   readonly connected: string | null
 }
 

@@ -1,4 +1,4 @@
-// Finds services and managers that depend on a single node.
+// Finds the nodes whose failure alone would take down a service or break the quorum.
 import { byName } from '../../../shared/text/naturalSort.ts'
 import type { SinglePoint } from '../../../shared/model/nodeFailure.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -24,7 +24,7 @@ import {
   managersRemedy,
 } from './failureImpact.ts'
 
-/** Sorted by severity, then by name. Cached until the cluster state changes. */
+/** The result is sorted by severity and then by name. It is cached until the cluster state changes. */
 export const getSinglePointsOfFailure = ({
   nodes,
   services,
@@ -71,12 +71,14 @@ function* findSinglePoints(state: FailureAnalysisState): SliceableWork<SinglePoi
       const loss = impactOf(move, node, placement, false)
       if (loss === null || (loss.outcome !== 'down' && loss.outcome !== 'interrupted')) continue
       const { service } = move
-      // Missing replicas are a separate problem, which is reported elsewhere.
+      // Skip a service that runs on one node only because its other replicas are missing. That problem is
+      // reported separately.
       if (service.mode.kind === 'replicated' && move.tasks < service.mode.replicas) continue
       const causes = causesOf(loss, context)
       const losesData = causes[0]?.kind === 'volume'
       const host = nameOf(node)
-      // The loss of quorum is not added to the causes, because it has its own entry.
+      // Loss of quorum affects only this text, not `causes`, because it is listed as a separate point of
+      // failure.
       const effect = quorumLost
         ? `If ${host} fails, the service is down until the node is back: without a quorum, Docker cannot reschedule it.`
         : loss.outcome === 'down'

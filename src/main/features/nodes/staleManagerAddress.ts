@@ -1,6 +1,6 @@
-// A manager's address is part of the Raft state. After a restore on another server, new managers are
-// therefore still sent to the old address. This module detects that before a new manager joins and breaks
-// quorum.
+// A manager's address is stored in the Raft state. If the swarm is restored on a server with a different
+// address, new managers are still told to connect to the old address. Adding a manager would then break the
+// quorum, so this module detects the mismatch beforehand.
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { OldAddress } from '../../../shared/model/swarm.ts'
@@ -32,8 +32,8 @@ export function findStaleAddress(
 }
 
 /**
- * Checks all managers. Another manager is contacted only if its node address differs from its Raft address.
- * Unreachable managers pass the check.
+ * Finds the managers whose Raft address is outdated. To save connections, a manager is queried directly only
+ * if the node list shows two different addresses for it. Unreachable managers are assumed to be fine.
  */
 export async function findStaleAddresses(
   engine: Engine,
@@ -54,7 +54,7 @@ export async function findStaleAddresses(
   )
   return found.filter((each) => each !== null)
 
-  /** Empty if the node does not respond. */
+  /** Returns an empty string if the node does not respond. */
   async function readAdvertisedAddress(id: string): Promise<string> {
     const timeoutSignal = AbortSignal.any([signal, AbortSignal.timeout(NODE_TIMEOUT_MS)])
     try {
@@ -68,7 +68,10 @@ export async function findStaleAddresses(
   }
 }
 
-/** @throws AppError `swarm.oldAddress` if a new manager would be unable to reach the others */
+/**
+ * Throws `swarm.oldAddress` if any address is stale, because a new manager could not reach the existing
+ * managers.
+ */
 export function assertNoStaleAddress(stale: readonly OldAddress[]): void {
   const [first] = stale
   if (first === undefined) return

@@ -1,4 +1,5 @@
-// Temporarily adds a task to services that run only on a node that is about to be drained.
+// Avoids downtime during a drain. Each service that runs only on the drained node gets an extra task on
+// another node first, and is scaled back down afterward.
 import { AppError } from '../../../shared/errors.ts'
 import { isTransientError } from '../../core/actions/follow.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -12,20 +13,26 @@ import type { ScaleUp } from './drainPlan.ts'
 import { watchServiceUpdates } from './watchServiceUpdates.ts'
 
 export interface TemporaryScaleUp {
-  /** Run before the node is drained. */
+  /** The steps to run before the node is drained. */
   readonly before: readonly Step[]
-  /** Always runs, even after a failure. */
+  /** The step that scales the services back down. It runs even if an earlier step failed. */
   readonly after: Step
-  /** Lists the services that are still scaled up, as a clause. Empty if there are none. */
+  /**
+   * Describes the services that are still scaled up, such as "web is left at 2 replicas". Empty if there are
+   * none.
+   */
   describeLeftovers(): string
 }
 
-/** `scaleUps` must not be empty. `journal` lets Swarmdeck find the extra tasks again after a crash. */
+/**
+ * `scaleUps` must not be empty. Each change is recorded in `journal`, so that it can be reverted after a
+ * crash.
+ */
 export function createTemporaryScaleUp(
   scaleUps: readonly ScaleUp[],
   journal: ReplicaJournal,
 ): TemporaryScaleUp {
-  /** Services that this operation has scaled up, or may have. */
+  /** The services to scale back down. This includes services whose scale-up request got no response. */
   const scaledUp = new Map<string, ScaleUp>()
   const names = formatList(scaleUps.map(({ name }) => name))
   const isSingle = scaleUps.length === 1
@@ -68,7 +75,8 @@ export function createTemporaryScaleUp(
       if (!wasApplied) untrack(each)
       return wasApplied
     } catch (error) {
-      // If only the response was lost, the update may have been applied.
+      // After a connection error or timeout, Docker may still have applied the update, so keep tracking the
+      // service.
       if (!isTransientError(error) && !signal.aborted) untrack(each)
       throw error
     }
@@ -94,7 +102,8 @@ export function createTemporaryScaleUp(
     if (all.length === 0) return { state: 'skipped', detail: 'Nothing to scale down' }
     const skipped: string[] = []
     for (const each of all) {
-      // The current replica count shows whether a request with a lost response was applied.
+      // Always pass `isRetry`, so that a service that is already back at its original count is treated as
+      // restored.
       const result = yield* retryRequest(tools, signal, (engine, timeoutSignal) =>
         scaleIfUnchanged(engine, each.id, each.to, each.from, true, timeoutSignal),
       )
@@ -118,7 +127,7 @@ const describeSkipped = (names: readonly string[]): string =>
 
 /**
  * Sets the replica count if it is still `from`.
- * @param isRetry treats a count that is already `to` as the result of an earlier attempt
+ * @param isRetry if true and the count is already `to`, assumes that an earlier attempt succeeded
  * @returns false if someone else changed or removed the service
  */
 async function scaleIfUnchanged(

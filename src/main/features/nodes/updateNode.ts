@@ -21,7 +21,7 @@ const changeIfDifferent: typeof changeNode = async (engine, reference, apply, si
     : changeNode(engine, reference, apply, signal)
 }
 
-/** Changes only Spec.Availability. Errors: `engine.conflict` if it no longer matches `from`. */
+/** Throws `engine.conflict` if the node's availability no longer matches `action.from`. */
 export async function setAvailability(
   engine: Engine,
   action: AvailabilityAction,
@@ -66,8 +66,9 @@ export async function setAvailability(
 }
 
 /**
- * With `from`, applies only the difference between `from` and `labels`, which preserves concurrent changes to
- * other labels. A concurrent change to the same label is an `engine.conflict`. Without `from`, replaces all labels.
+ * `action.from` holds the labels that the user saw before editing. If it is set, only the user's edits are
+ * applied, so concurrent changes to other labels are preserved. A concurrent change to an edited label
+ * throws `engine.conflict`. If `action.from` is not set, all labels are replaced.
  */
 export async function setLabels(
   engine: Engine,
@@ -108,7 +109,10 @@ export async function setLabels(
   }
 }
 
-/** Actions cannot contain a label named __proto__. Omitting it from both `labels` and `from` leaves it on the node. */
+/**
+ * An action cannot contain a label named `__proto__`, so it is filtered out. The node keeps such a label,
+ * because only differences between the action's `from` and `labels` are applied.
+ */
 const withoutProtoKey = (labels: Labels): Record<string, string> =>
   Object.fromEntries(Object.entries(labels).filter(([key]) => key !== '__proto__'))
 

@@ -1,4 +1,5 @@
-// Waits for new or restarted managers to catch up with the Raft log. Until then, the leader must not change.
+// Waits for new or restarted managers to catch up with the Raft log. Demoting the leader any earlier can
+// leave the swarm without a quorum.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readManagerTime } from '../../core/state/read/managerTime.ts'
@@ -7,11 +8,11 @@ import { listNodes } from '../../core/state/read/nodes.ts'
 import { waitUntil } from '../../core/jobs/waitUntil.ts'
 
 /**
- * Time that a manager may need to replay the Raft log. The log has up to 10,000 entries, a manager replays a few
- * hundred per second, and the list of managers is among the last entries.
+ * How long a manager may need to replay the Raft log. The log has up to 10,000 entries, and a manager
+ * replays a few hundred per second. It learns about the other managers only near the end of the log.
  */
 const CATCH_UP_MS = 30_000
-/** Limits the wait if something else keeps updating a node. */
+/** Every update to a manager's node object restarts the wait, so the total wait needs a limit. */
 const MAX_WAIT_MS = 45_000
 const NEW_MANAGER_AGE_MS = 5000
 const POLL_INTERVAL_MS = 500
@@ -34,9 +35,9 @@ export const waitForManagers = (engine: Engine, demotedId: string, signal: Abort
   waitUntilSettled(engine, MAX_WAIT_MS, signal, unsettledSuccessors(demotedId))
 
 /**
- * A non-blocking version of `waitForManagers` for operation steps. A blocking wait would exceed their
+ * A polling version of `waitForManagers`. Operation steps use it because a blocking wait would exceed their
  * request timeout.
- * @returns a check that passes once the managers have settled, or 45 s after it first failed
+ * @returns a function that resolves to true once the managers have caught up, or after 45 s of waiting
  */
 export function createSettledCheck(
   demotedId: string,
@@ -49,7 +50,10 @@ export function createSettledCheck(
   }
 }
 
-/** If the demoted node is the leader, selects the managers that are not ready to take over. */
+/**
+ * Selects the managers that are not ready to take over as leader. Selects none if the demoted node is not the
+ * leader.
+ */
 const unsettledSuccessors =
   (demotedId: string): UnsettledFilter =>
   (nodes, now) => {
@@ -64,8 +68,8 @@ const unsettledSuccessors =
  *
  * Two promotions in quick succession have blocked the leader for 90 s ("data store lock held too long", seen
  * with Engine 20.10 on a busy server).
- * @param known ids of managers that are known to have settled
- * @param onWait called after each poll with the managers that have not settled yet
+ * @param caughtUpIds IDs of managers that are known to be up to date, which are not waited for
+ * @param onWait called after each poll with the managers that are still catching up
  */
 export const waitForNewManagers = (
   engine: Engine,

@@ -30,7 +30,7 @@ export function watchServiceUpdates(
           return { ...status, log, progress: progress(), detail: `${service.name}: ${status.detail}` }
         }
       }
-      // No overall timeout is needed, because each service has its own.
+      // No overall timeout is needed, because the watcher of each service has its own timeout.
       if (waiting.length > 0)
         return {
           state: 'running',

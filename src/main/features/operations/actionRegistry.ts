@@ -7,7 +7,7 @@ import type { ActionDefinition, ActionTable, ActionContext } from '../../core/ac
 import type { ActionTools } from '../../core/actions/tools.ts'
 
 export interface ActionRegistry<Tools = ActionTools> {
-  /** Connects only if the action uses the engine. */
+  /** Calls `connect` only if the action needs the cluster's Docker API. Otherwise returns a placeholder. */
   readonly engineFor: (action: Action, connect: () => Promise<Engine>) => Promise<Engine>
   readonly preview: (action: Action, context: ActionContext<Tools>) => Promise<ActionPreview>
   readonly run: (action: Action, context: ActionContext<Tools>) => Promise<AcceptedAction>
@@ -21,7 +21,7 @@ const UNUSED_ENGINE: Engine = {
   engineVersion: '',
 }
 
-/** Dispatches an action to the definition of its kind. */
+/** Creates a registry that previews or runs an action by looking up its `kind` in the table. */
 export function createActionRegistry<Tools>(table: () => ActionTable<Tools>): ActionRegistry<Tools> {
   const find = <Kind extends ActionKind>(kind: Kind): ActionDefinition<ActionOf<Kind>, Tools> => table()[kind]
   return {

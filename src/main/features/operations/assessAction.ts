@@ -65,12 +65,13 @@ export async function assessAction(action: Action, context: AssessmentContext): 
   if (servicesWithData.length === 0) return NO_ASSESSMENT
   const restarted = new Set(await findRestarted(action, context))
   const affectedServices = servicesWithData.filter(({ id, name }) => restarted.has(id) || restarted.has(name))
-  // Assess the specs from before the action, so that volumes that the action unmounts are included. The action
-  // could move the service to another node. Mounting the volume again there would not bring the data back.
+  // Assess the current specs, so that volumes that the action unmounts are checked too. The restart could
+  // move the service to another node. If the user later mounted the volume again, it would be empty on that
+  // node.
   return assessChanges(await readNoOpChanges(affectedServices, true, context), context)
 }
 
-/** Returns the names or ids of the services that the action restarts. */
+/** Returns the names or IDs of the services that the action restarts. */
 async function findRestarted(
   action: RestartingAction,
   context: AssessmentContext,
@@ -102,7 +103,8 @@ const isNodeAction = (action: Action): action is NodeAction =>
 
 async function findServiceChanges(action: ServiceAction, context: AssessmentContext): Promise<SpecChange[]> {
   const { engine, state, signal } = context
-  // Skip image updates by automation rules. They call `guardData` later, once they know that the image changes.
+  // An automation rule may find no new image, so do not assess its image update yet. The action calls
+  // `guardData` itself once it knows that the image changes.
   if (action.kind === 'service.image' && context.tools.caller.ruleId !== undefined) return []
   const known =
     state?.services.get(action.service) ??
@@ -156,7 +158,8 @@ async function assessNodeChange(action: NodeAction, context: AssessmentContext):
   const before = await readNodes(context)
   const node = await getNode(engine, action.node, signal)
   const changed = await changeNode(action, node, context)
-  // Treat other nodes in the same drain as paused. Their services are assessed by their own actions.
+  // Other nodes that are drained at the same time cannot take over tasks, so treat them as paused. The
+  // services on those nodes are assessed separately, when each node is drained.
   const batchNodes = new Set('together' in action ? action.together : [])
   const others = new Map(
     [...before].map(([id, each]) => {
@@ -167,8 +170,8 @@ async function assessNodeChange(action: NodeAction, context: AssessmentContext):
   const nodes = new Map(others).set(node.id, changed)
   const tasks = await readMountedTasks(engine, { node: [node.id], 'desired-state': ['running'] }, signal)
   const servicesOnNode = new Set(tasks.map(({ serviceId }) => serviceId))
-  // Include services that cannot start until this node returns. The location of their data must be recorded
-  // before Docker deletes the node's tasks.
+  // A service may have no running task because it is waiting for this node to come back. Include it, so that
+  // the location of its data is recorded before Docker deletes the node's task history.
   const mayWaitForNode = ({ running, desired, constraints }: Service): boolean =>
     action.kind === 'node.remove' && running < desired && meetsConstraints(node, constraints)
   const affected = servicesWithData.filter(

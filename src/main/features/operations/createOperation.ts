@@ -1,4 +1,4 @@
-// Creates the initial operation for an action that Docker has accepted.
+// Creates the record that tracks an action's progress after the action has been accepted.
 import { randomUUID } from 'node:crypto'
 import { commandLine, getActionLabels, withoutSecrets } from '../../../shared/actions/index.ts'
 import type { Operation } from '../../../shared/model/operation.ts'

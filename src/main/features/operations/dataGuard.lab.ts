@@ -71,7 +71,10 @@ describe.skipIf(!hasLab)('a service with a local volume', () => {
       image,
     )
 
-  /** Creates a service on node2 with data in its volume and no constraint, so Swarm could reschedule it elsewhere. */
+  /**
+   * Creates a service on node2 with data in its volume and no constraint, so Swarm could reschedule it
+   * elsewhere.
+   */
   async function createUnpinned(name: string): Promise<void> {
     services.push(name)
     create(name, '--mount', `type=volume,source=${name},target=/data`)
@@ -139,7 +142,7 @@ volumes: { ${volume}: {} }
     await converge({ kind: 'service.scale', service, replicas: 0 })
     await converge({ kind: 'service.scale', service, replicas: 1 })
     expectWithData(service)
-    // Removing the temporary constraint did not restart the task.
+    // There is still only one task, so removing the temporary constraint did not restart the service.
     expect(dockerOn(1, 'service', 'ps', '-q', service).split('\n')).toHaveLength(1)
   })
 
@@ -192,7 +195,7 @@ volumes: { ${volume}: {} }
     await expectOn(service, /node[13]/)
   })
 
-  it('gets another volume from a deploy or a rollback only with confirmation', DATA, async () => {
+  it('switches to a different volume in a deploy or rollback only after confirmation', DATA, async () => {
     const stack = 'guard'
     await converge({ kind: 'stack.deploy', stack, plan: (await plan(stack, 'one')).id })
     inContainer('guard_app', 'echo kept > /data/row')
@@ -254,24 +257,28 @@ volumes: { ${volume}: {} }
     await eventually(() => expectWithData(service), 60_000)
   })
 
-  it('loses its volume only if the removal names it, and never while it runs', DATA, async () => {
-    const stack = 'guard-gone'
-    const volumes = [{ node: 'node2', name: `${stack}_one` }]
-    const remaining = (): string => dockerOn(2, 'volume', 'ls', '-q', '--filter', `name=${stack}_`)
-    await converge({ kind: 'stack.deploy', stack, plan: (await plan(stack, 'one')).id })
-    inContainer(`${stack}_app`, 'echo kept > /data/row')
-    const removal = await lab.runToEnd({ kind: 'volume.remove', volumes }).then(
-      ({ error }) => error,
-      (error: unknown) => error,
-    )
-    expect(removal).toMatchObject({ code: 'volume.inUse' })
-    expect(inContainer(`${stack}_app`, 'cat /data/row')).toBe('kept')
+  it(
+    'has its volume deleted only if the removal lists the volume, and never while the service runs',
+    DATA,
+    async () => {
+      const stack = 'guard-gone'
+      const volumes = [{ node: 'node2', name: `${stack}_one` }]
+      const remaining = (): string => dockerOn(2, 'volume', 'ls', '-q', '--filter', `name=${stack}_`)
+      await converge({ kind: 'stack.deploy', stack, plan: (await plan(stack, 'one')).id })
+      inContainer(`${stack}_app`, 'echo kept > /data/row')
+      const removal = await lab.runToEnd({ kind: 'volume.remove', volumes }).then(
+        ({ error }) => error,
+        (error: unknown) => error,
+      )
+      expect(removal).toMatchObject({ code: 'volume.inUse' })
+      expect(inContainer(`${stack}_app`, 'cat /data/row')).toBe('kept')
 
-    const second = (await plan(stack, 'two')).id
-    await converge({ kind: 'stack.deploy', stack, plan: second, acceptDataLoss: true })
-    await converge({ kind: 'stack.remove', stack, volumes: [{ node: 'node2', name: `${stack}_two` }] })
-    expect(remaining()).toBe(`${stack}_one`)
-    await converge({ kind: 'volume.remove', volumes })
-    expect(remaining()).toBe('')
-  })
+      const second = (await plan(stack, 'two')).id
+      await converge({ kind: 'stack.deploy', stack, plan: second, acceptDataLoss: true })
+      await converge({ kind: 'stack.remove', stack, volumes: [{ node: 'node2', name: `${stack}_two` }] })
+      expect(remaining()).toBe(`${stack}_one`)
+      await converge({ kind: 'volume.remove', volumes })
+      expect(remaining()).toBe('')
+    },
+  )
 })

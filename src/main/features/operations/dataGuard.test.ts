@@ -1,5 +1,5 @@
-// Tests actions that restart a service that has a local volume but no node constraint. Runs on the demo
-// swarm. dataGuard.lab.ts uses a real swarm.
+// Tests restarting a service that has a local volume but no placement constraint. These tests use the
+// simulated demo swarm. See dataGuard.lab.ts for tests on a real swarm.
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { toAppRecordLabel } from '../../../shared/apps/appRecord.ts'
@@ -111,7 +111,7 @@ it('needs no confirmation for a first deploy, or for changes that pin the app or
   for (const action of actions) expect(await demo.preview(action)).not.toHaveProperty('dataRisks')
 })
 
-it('deploys an app once it is pinned, and keeps the pin and the mount', async () => {
+it('deploys an app that is constrained to its node, and keeps the constraint and the mount', async () => {
   const deploy = await deployOf('notes_blog')
   const { from = [], to = [] } = (await demo.preview(deploy)).dataRisks?.[0]?.pin ?? {}
   expect(to).toHaveLength(1)

@@ -1,7 +1,9 @@
-// Prevents actions from moving a service away from the node that holds its data. Risky changes require
-// `acceptDataLoss`, and plain restarts are pinned to the current node. Deploys and restores submit their changes
-// through `guardData`. Two cases are not checked: stopping a service for a backup, and intentionally replacing a
-// volume in a restore, migration or upgrade.
+// Prevents actions from moving a service away from the node that holds its data. A risky change is refused
+// unless the action sets `acceptDataLoss`. For a plain restart, a temporary placement constraint keeps the
+// service on its node. Deploys and restores call `guardData` themselves once they know their changes.
+//
+// Two cases are not checked: stopping a service for a backup, and intentionally replacing a volume during a
+// restore, migration or upgrade.
 import type { Action } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
@@ -35,7 +37,10 @@ interface DataGuardDeps {
 
 export interface DataGuard {
   preview(action: Action, context: ActionContext): Promise<ActionPreview>
-  /** Errors: `data.atRisk`, and those of the action. */
+  /**
+   * Throws `data.atRisk` if the action risks data loss that the user has not accepted. The action's errors
+   * are passed on.
+   */
   run(action: Action, context: ActionContext): Promise<AcceptedAction>
 }
 
@@ -61,7 +66,8 @@ export function dataGuard({ actions, store, journal, state }: DataGuardDeps): Da
     return {
       ...body,
       consequences: [...body.consequences, ...pinNotices],
-      // Remove the undo note, because an undo cannot recover data that was written in the meantime.
+      // Hide the note that says how to undo the action, because an undo cannot recover data that was written
+      // in the meantime.
       ...(dataRisks.length > 0 && { dataRisks, destructive: true, note: null }),
     }
   }
@@ -86,7 +92,7 @@ export function dataGuard({ actions, store, journal, state }: DataGuardDeps): Da
     try {
       for (const { change, location } of pinned)
         await pinService(engine, change.id, location.nodes, { nodes: initial.nodes, journal: pins }, signal)
-      // Provide `guardData`, because a deploy's changes are not known until it has computed its plan.
+      // A deploy does not know its changes until it is running, so give it `guardData` to check them then.
       accepted = await actions.run(action, {
         ...context,
         tools: {
@@ -139,8 +145,9 @@ const needsPin = ({ change, location, volumes, risks }: Assessment): boolean =>
   risks.length === 0
 
 /**
- * Removes the temporary placement constraint if the action was rejected. If the outcome is unknown, keeps the
- * constraint until the service is running.
+ * Cleans up the temporary placement constraint after an action has failed. If the action was clearly
+ * rejected, the constraint is removed immediately. Otherwise the action may have taken effect, so the
+ * constraint stays until the service is running.
  */
 async function undoPin(
   id: string,

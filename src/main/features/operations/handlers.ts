@@ -1,4 +1,5 @@
-// Previews and runs actions, and reports their progress. `Operations` enforces read-only connections for all callers.
+// API handlers that preview and run actions and report their progress. They do not check for read-only
+// connections, because the `Operations` class does that for every caller.
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { Operations } from './operations.ts'
@@ -35,7 +36,8 @@ export function actionsHandlers({
     clear: async ({ operationIds }) => operations.clear(operationIds),
     get: async ({ operationId }) => operations.get(operationId),
     watch: (_, { signal }) => operations.watch(signal),
-    // Read more entries for a stack-limited token, because other stacks are filtered out afterward.
+    // If the caller's API token is limited to certain stacks, entries for other stacks are filtered out
+    // later. Read extra entries so that enough remain.
     audit: async (filter, { caller }) =>
       audit.list(caller.access?.stacks ? { ...filter, limit: 5000 } : filter),
   }

@@ -34,7 +34,8 @@ export function createOperationsFeature(
   const replicaStore = createReplicaChangeStore(store.database)
   const unfinished = createOperationJournal(store.database)
   const locations = pinStore(store.database)
-  // A terminal command exits too soon to finish a recovery, so abandoned work is left for the app.
+  // A CLI command exits too quickly to recover operations that a crashed process left behind. Hide them from
+  // the CLI, so that the app recovers them at its next start.
   const recoverable = <Journal extends { abandoned(): unknown }>(journal: Journal): Journal =>
     deps.isOneShot ? { ...journal, abandoned: () => [] } : journal
   const actions = createActionRegistry(actionTable)
@@ -84,7 +85,7 @@ export function createOperationsFeature(
       actions: actionsHandlers({ clusters, operations, audit, actions, guard, tools: previewTools }),
     },
     /**
-     * Runs at shutdown, before streams end.
+     * Called at shutdown, before the event streams to clients are closed.
      * @returns the changes that could not be reverted
      */
     stop: () => {

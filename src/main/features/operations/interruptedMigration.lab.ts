@@ -67,8 +67,8 @@ describe.skipIf(!canStartLab)('an interrupted migration, on the lab', () => {
 
     // Create the target volume here, in case Swarmdeck was killed before creating it.
     await docker('volume', 'create', 'data-2')
-    // A retry fails because the partly copied volume has the target name. Removing that volume must work even though
-    // the container that was copying the data still exists.
+    // Retrying the migration fails, because the partly copied volume already has the target name. The user
+    // must be able to remove that volume, even though the container that was copying the data still exists.
     const retry = { ...action, stopFirst: true }
     await expect(swarmdeck.preview(connection, retry)).rejects.toMatchObject({ field: 'name' })
     const removePartial: ActionInput = {

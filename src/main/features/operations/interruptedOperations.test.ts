@@ -237,7 +237,7 @@ describe('an operation in progress', () => {
     expect(createOperationJournal(store.database, () => true).abandoned()).toEqual([])
   })
 
-  it('of another kind is listed immediately, without the cluster state', () => {
+  it('is listed without waiting for the cluster state if it does not affect a node', () => {
     const action = { kind: 'cluster.rebalance', services: ['web'] } as const
     createOperationJournal(store.database).note(
       { ...draining, action: { ...action, services: ['web'] } },

@@ -1,5 +1,6 @@
-// Operations that were interrupted by a crash or a quit. The next start lists them as stopped, along with their
-// effect on the cluster, so that the user can resume or undo them.
+// Reports operations that were interrupted because Swarmdeck crashed or quit. At the next start, they are
+// listed as stopped, with a description of their effect on the cluster, so that the user can resume or undo
+// them.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { readAppRecord } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -11,7 +12,10 @@ import { describeInterruptedRecovery } from './interruptedRecovery.ts'
 import type { Operations } from './operations.ts'
 import type { UnfinishedOperation } from './operationJournal.ts'
 
-/** What an interrupted operation left in the cluster. `unknown` until the cluster state is available. */
+/**
+ * The changes that an interrupted operation left in the cluster. The value is `unknown` until the cluster
+ * state has loaded.
+ */
 export type RemainingEffect =
   | {
       readonly detail: string
@@ -26,7 +30,7 @@ export type RemainingEffect =
 export const emptiesNode = ({ action }: Operation): boolean =>
   action.kind === 'node.drain' || action.kind === 'node.remove'
 
-/** @param state null if the cluster has not been opened yet */
+/** @param state null if Swarmdeck has not connected to the cluster yet */
 export function getRemainingEffect(operation: Operation, state: ClusterState | null): RemainingEffect {
   const { action, target, undo } = operation
   if (action.kind === 'swarm.restore' || action.kind === 'swarm.forceNew') {
@@ -55,7 +59,8 @@ export function getRemainingEffect(operation: Operation, state: ClusterState | n
   // Removing a manager demotes it first, so an interrupted removal can leave it as a worker.
   const isDemoted = action.kind === 'node.remove' && action.was === 'manager' && node.role === 'worker'
   if (!isDemoted && node.availability === previousAvailability && node.state === 'ready') return 'nothing'
-  // Omit `from`, so that the undo works whether the node was left paused or drained.
+  // Set no expected availability (`from`), so that the undo works whether the node was left paused or
+  // drained.
   const restoreAvailability = {
     kind: 'node.availability',
     node: node.id,
@@ -93,7 +98,7 @@ function describeNodeState({ hostname, availability, state }: SwarmNode): string
   return `${hostname} is still ${availability === 'drain' ? 'set to drain: it takes no tasks' : 'in the swarm'}`
 }
 
-/** @param at the ISO time of the current startup */
+/** @param at the ISO timestamp to record as the operation's end time */
 export function toInterruptedOperation(
   { operation, who, leftovers = [] }: UnfinishedOperation,
   effect: Exclude<RemainingEffect, string>,
@@ -138,13 +143,13 @@ export interface InterruptedDeps {
  */
 export function reportInterrupted({ unfinished, clusters, operations }: InterruptedDeps): () => void {
   const pendingOperations = new Map(unfinished.map((each) => [each.operation.id, each]))
-  /** The undo action shown to the user, by operation id. */
+  /** The undo action shown to the user, by operation ID. */
   const offeredUndos = new Map<string, Operation['undo']>()
   if (pendingOperations.size === 0) return () => {}
   /** Undoing a node removal can take two steps. After the node is promoted again, it may still be drained. */
   const isPartlyUndone = (id: string, { undo }: Exclude<RemainingEffect, string>): boolean =>
     offeredUndos.get(id)?.kind === 'node.role' && undo?.kind === 'node.availability'
-  /** Undo becomes available when a node that was down is up again. */
+  /** No undo is offered while the node is down, so the report must be updated when the node comes back. */
   const hasNodeRecovered = (id: string, { undo }: Exclude<RemainingEffect, string>): boolean =>
     offeredUndos.get(id) === null && undo !== null
   const check = (): void => {

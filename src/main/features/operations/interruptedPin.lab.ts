@@ -1,4 +1,5 @@
-// Swarmdeck is killed while a service is stopped, and later the node with that service's data is lost.
+// Tests that a service stays with its local data in two failures: Swarmdeck is killed while the service is
+// stopped, and the node that holds the data is lost.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import type { ActionInput } from '../../../shared/actions/index.ts'
@@ -60,7 +61,7 @@ describe.skipIf(!canStartLab)('a service with a local volume, after a failure', 
     removeFolder(folder)
   })
 
-  it('is started on its node by the next start of Swarmdeck, which then removes the constraint', async () => {
+  it('is restarted on its node when Swarmdeck starts again, and the temporary constraint is then removed', async () => {
     await create('ballast', 'node1', '--replicas', '3')
     await create('app', 'node1', '--mount', 'type=volume,source=data,target=/data')
     await docker('service', 'update', '-d', '--constraint-rm', 'node.hostname==node1', 'app')

@@ -1,6 +1,6 @@
-// Describes the state of a node after a swarm restore or a forced new cluster was interrupted. The node
-// rolls back automatically unless Swarmdeck confirms the change. Swarmdeck confirms it just before the node
-// can become the leader (see raftState/jobScript.ts).
+// Describes the state of a node after a swarm restore or `--force-new-cluster` was interrupted. A script on
+// the node rolls the change back unless Swarmdeck confirms it (see raftState/jobScript.ts). Swarmdeck sends
+// that confirmation just before the node can become the leader.
 import { basename, dirname } from 'node:path/posix'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
@@ -15,7 +15,7 @@ import {
 export interface RecoveryLeftovers {
   /** A short summary, without a final period. */
   readonly detail: string
-  /** Instructions, one per line. Commands get their own lines. */
+  /** Instructions for the user, one per line. Each shell command is on a separate line. */
   readonly log: readonly string[]
 }
 
@@ -33,7 +33,8 @@ export function describeInterruptedRecovery({
   if (forceNewStep.state === 'waiting' || ['Not started', 'Not begun'].includes(forceNewStep.detail)) {
     const detail = `${name} is unchanged, or rolls back automatically within a few minutes`
     if (folder === null) return { detail, log: [] }
-    // A swarm's only manager elects itself, and the node does not roll back once it is the leader.
+    // If the restored swarm has only one manager, the node elects itself leader without waiting for
+    // Swarmdeck. After that, it no longer rolls back.
     return {
       detail: `${detail}, unless it is the leader of the restored swarm by then`,
       log: [
@@ -43,7 +44,8 @@ export function describeInterruptedRecovery({
     }
   }
   const detail = `It is not known whether ${name} is the leader`
-  // Docker was started outside any swarm, so the cluster page cannot offer a recovery.
+  // If Docker was restarted without a swarm, the Cluster page cannot offer a recovery, so give the command
+  // instead.
   const isOutsideSwarm = steps.some((step) => isOutsideSwarmDetail(step.detail))
   const continueHint = isOutsideSwarm
     ? `If there is no leader, continue by running this on ${name}: docker swarm init --force-new-cluster. Creating a swarm there in any other way erases its swarm data.`
@@ -64,7 +66,10 @@ export function describeInterruptedRecovery({
   }
 }
 
-/** If the restore was already rolled back, `folder` no longer exists and the commands leave the swarm directory unchanged. */
+/**
+ * Returns the commands that move the previous swarm data in `folder` back into place. They are safe to run
+ * after an automatic rollback, because they leave the swarm directory unchanged if `folder` no longer exists.
+ */
 function getRollbackCommands(folder: string | null): string[] {
   if (folder === null) return ['docker swarm leave --force']
   const previous = basename(folder)

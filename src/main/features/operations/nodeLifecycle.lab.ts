@@ -87,9 +87,10 @@ describe.skipIf(!hasLab)('the node lifecycle, on the lab', () => {
     /** Matches any reachable manager, leader or not. */
     const reachable = expect.stringMatching(/^(?:Leader|Reachable)$/)
     /**
-     * Makes exactly these nodes managers. The leader can change unexpectedly on a busy host. If `mayLead` returns false
-     * for the current leader, that node is demoted briefly to force a new election.
-     * @param via a node that stays a manager
+     * Makes the `wanted` nodes managers and all others workers. On a busy host, any manager may have become
+     * the leader. If `mayLead` rejects the current leader, that node is demoted briefly to force a new
+     * election.
+     * @param via the node to send the commands to, which must stay a manager
      */
     const setManagers = (
       wanted: readonly string[],
@@ -139,7 +140,8 @@ describe.skipIf(!hasLab)('the node lifecycle, on the lab', () => {
 
     it('refuses a demotion while another manager is down, although Docker would allow it', async () => {
       for (const node of ['node2', 'node3']) await lab.runToEnd({ kind: 'node.role', node, role: 'manager' })
-      // A manager that dies before it has received the member list never counts toward the quorum.
+      // Wait until node3 has received the Raft member list. If it is killed earlier, it never counts toward
+      // the quorum.
       await eventually(() => expect(managersSeenBy(3)).toMatchObject({ node1: 'Leader' }))
       labScript('kill', 'node3')
       try {
@@ -172,7 +174,7 @@ describe.skipIf(!hasLab)('the node lifecycle, on the lab', () => {
       try {
         expect(done).toMatchObject({ state: 'converged', undo: null })
         expect(done.detail).toMatch(/another manager/)
-        // Followers may see the change a moment later.
+        // Retry, because the other managers may see the change a moment later.
         await eventually(() => {
           const seenByOther = managersSeenBy(2)
           expect(seenByOther['node1']).toBe('')

@@ -12,7 +12,7 @@ const names = (): string[] => docker('node', 'ls', '--format', '{{.Hostname}}').
 const stateOf = (node: string): string => docker('node', 'inspect', '--format', '{{.Status.State}}', node)
 const swarmOn = (node: number): string => dockerOn(node, 'info', '--format', '{{.Swarm.LocalNodeState}}')
 
-/** Queries both the node itself and the manager. */
+/** True only if both the node itself and the manager consider the node an active worker. */
 const isActiveWorker = (node: number): boolean =>
   swarmOn(node) === 'active' &&
   tryOn(
@@ -27,7 +27,7 @@ const isActiveWorker = (node: number): boolean =>
 
 /** Removes the node from the swarm, whatever its state, and joins it again as a worker. */
 async function rejoin(node: number): Promise<void> {
-  // A manager that leaves before it is demoted can break the quorum.
+  // Demote the node first, because a manager that leaves without being demoted can break the quorum.
   await eventually(() => {
     tryOn(1, 'docker', 'node', 'demote', `node${node}`)
     const managerAddress = '{{with .ManagerStatus}}{{.Addr}}{{end}}'
@@ -47,7 +47,8 @@ async function rejoin(node: number): Promise<void> {
   }
   const token = docker('swarm', 'join-token', '-q', 'worker')
   const advertise = ['--advertise-addr', addressOfNode(node)]
-  // The command times out after 20 seconds, but Docker keeps joining in the background.
+  // Ignore errors: the join command may time out after 20 seconds while Docker keeps joining in the
+  // background.
   tryOn(node, 'docker', 'swarm', 'join', '--token', token, ...advertise, `${addressOfNode(1)}:2377`)
   await eventually(() => expect(stateOf(`node${node}`)).toBe('ready'))
 }
@@ -71,7 +72,7 @@ describe.skipIf(!hasLab)('removing nodes, on the lab', () => {
     lab = await labApp()
   })
   afterAll(() => lab.close())
-  // Each test needs the complete swarm, even after a failure.
+  // Restore the three-node swarm for the next test, even if this test failed.
   afterEach(async () => {
     const services = docker('service', 'ls', '--filter', 'name=gone-', '--format', '{{.Name}}')
     if (services !== '') docker('service', 'rm', ...services.split('\n'))

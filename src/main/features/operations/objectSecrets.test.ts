@@ -1,6 +1,5 @@
-// Tests every way to set a secret's value. One fake engine accepts the value, and another echoes it in an
-// error.
-// The value must not appear in any response, operation, audit entry, log line or file.
+// Tests every way to set a secret's value. The value must not appear in any response, operation, audit entry,
+// log line or file. One fake engine accepts the value, and another echoes it in an error message.
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { fakeEncrypt } from '../../../testing/appFixture.ts'
@@ -79,7 +78,7 @@ it('no action leaks or stores a value, whether it is accepted or rejected', asyn
   expectNone(JSON.stringify(audit), forms)
   expectNone(watched.logged.join('\n'), forms)
   expectNone(watched.readDataFolder(), forms)
-  // Docker did receive the full value.
+  // Confirm that the value was really sent to Docker. Otherwise the checks above would prove nothing.
   expect(JSON.stringify(watched.fake.postsTo('/secrets/create'))).toContain(base64.text)
 })
 

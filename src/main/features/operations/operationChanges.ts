@@ -16,7 +16,6 @@ export interface OperationList {
   subscribe(listener: (id: string) => void): () => void
 }
 
-/** Ends when `signal` aborts. */
 export function operationChanges(list: OperationList, signal: AbortSignal): CoalescedSource<OperationChange> {
   return { [Symbol.asyncIterator]: () => read(list, signal), merge }
 }
@@ -45,7 +44,7 @@ async function* read(list: OperationList, signal: AbortSignal): AsyncGenerator<O
   }
 }
 
-/** Merges two queued items, keeping the newer state of each operation. */
+/** Combines two changes that the client has not received yet, keeping the newer state of each operation. */
 export function merge(older: OperationChange, newer: OperationChange): OperationChange {
   if (newer.reset) return newer
   const gone = new Set(newer.removed)

@@ -8,7 +8,7 @@ import { hasInstanceExited, createInstanceId } from '../../core/store/processIns
 
 export interface UnfinishedOperation {
   readonly operation: Operation
-  /** The user who started it. */
+  /** The user who started the operation. */
   readonly who: string
   /** Describes each change that will not be reverted automatically at the next start. */
   readonly leftovers?: readonly string[]
@@ -18,16 +18,19 @@ export interface UnfinishedOperation {
 export interface OperationJournal {
   /** Saves the operation without its log, which may contain command output. */
   note(operation: Operation, who: string, leftovers?: readonly string[]): void
-  /** Deletes the entry, unless it still has recovery state. */
+  /** Deletes the operation's entry, unless the entry still holds state that was saved with `setRecovery`. */
   forget(id: string): void
   /**
-   * Saves the state needed to resume an operation after an interruption. The entry is kept, even across restarts,
-   * until this method is called with null.
+   * Saves the state needed to resume an operation after an interruption. The entry is kept, even across
+   * restarts, until this method is called with null.
    */
   setRecovery(id: string, state: object | null): void
-  /** Lists the entries that have recovery state. `isForeign` is true if another running process owns the entry. */
+  /**
+   * Lists the entries with state saved by `setRecovery`. `isForeign` is true if another running Swarmdeck
+   * process owns the entry.
+   */
   recoveries(): Array<{ id: string; connectionId: string; state: unknown; isForeign: boolean }>
-  /** Entries whose process has exited, oldest first. */
+  /** Lists the operations left unfinished by Swarmdeck processes that have exited, oldest first. */
   abandoned(): UnfinishedOperation[]
 }
 
@@ -90,7 +93,7 @@ export function createOperationJournal(
           .map((each) => row.parse(each))
           .filter((each) => hasInstanceExited(each, processId, isAlive))
           .flatMap(({ who, document }) => {
-            // Skip entries in the format of an older release.
+            // Skip entries that do not match the current schema, such as those written by an older release.
             const read = storedOperation.safeParse(JSON.parse(document))
             if (!read.success) return []
             const { leftovers, ...stored } = read.data

@@ -19,7 +19,9 @@ export class OperationList implements Listed {
   readonly #entries = new Map<string, Entry>()
   readonly #listeners = new Set<(id: string) => void>()
 
-  /** Calls `onEnd` once when the operation finishes. Returns a signal that aborts if the operation is detached. */
+  /**
+   * `onEnd` is called once when the operation finishes. The returned signal aborts when `detach` is called.
+   */
   add(operation: Operation, onEnd: (ended: Operation) => void): AbortSignal {
     const following = new AbortController()
     this.#entries.set(operation.id, { operation, following, onEnd })
@@ -36,7 +38,7 @@ export class OperationList implements Listed {
     return this.#entries.get(id)?.operation
   }
 
-  /** Errors: `engine.notFound`. */
+  /** Throws `engine.notFound` if the operation is not in the list. */
   get(id: string): Operation {
     const operation = this.find(id)
     if (operation === undefined) {
@@ -47,7 +49,7 @@ export class OperationList implements Listed {
     return operation
   }
 
-  /** If this operation removed an object, returns the ids of the finished operations on that object. */
+  /** After an object has been removed, earlier operations on it are no longer relevant. Returns their IDs. */
   findObsolete({ id, connectionId, action, target, state }: Operation): string[] {
     if (state !== 'converged' || !action.kind.endsWith('.remove')) return []
     const isGone = ({ kind, name }: Operation['target']): boolean =>
@@ -94,7 +96,7 @@ export class OperationList implements Listed {
       steps: steps === undefined ? before.steps : [...steps],
       error: error?.toData() ?? before.error,
       endedAt: ended ? at : null,
-      // Docker has already rolled the change back.
+      // If Docker has already rolled the change back, there is nothing left to undo.
       undo: state === 'rolledBack' ? null : before.undo,
       log: [...before.log, ...log.map((text) => ({ at, text }))].slice(-MAX_LOG_LINES),
     }
@@ -120,7 +122,7 @@ export class OperationList implements Listed {
     return this.get(id)
   }
 
-  /** Running operations are not removed. */
+  /** Removes the given operations from the list, except those that are still running. */
   clear(ids: readonly string[]): void {
     for (const id of ids) {
       if (this.find(id)?.state === 'running' || !this.#entries.delete(id)) continue

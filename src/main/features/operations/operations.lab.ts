@@ -158,8 +158,8 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
     await expectConverged({ kind: 'service.create', draft })
     const ours = specOf('act-full')
     const [command = ''] = commandLine({ kind: 'service.create', draft: { ...draft, name: 'act-twin' } })
-    // The duplicate service cannot start, because the original already uses the host port. Compare only the
-    // specs.
+    // Create a second service with the displayed command. It cannot start, because the first service already
+    // uses the host port, so compare only the specs.
     onNode(1, 'sh', '-c', command.replace('service create', 'service create --detach'))
     expect({ ...ours, Name: 'act-twin' }).toEqual(specOf('act-twin'))
     expect(JSON.stringify(ours)).toContain(network)

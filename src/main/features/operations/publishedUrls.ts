@@ -1,4 +1,4 @@
-// Builds the last log line of a deploy, which lists the URLs of the domains and published ports.
+// Builds the last log line of a deploy, which lists the URLs at which the deployed services can be reached.
 import type { Action } from '../../../shared/actions/index.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { portAddress } from '../../../shared/network/portAddress.ts'

@@ -21,7 +21,7 @@ export class ScaledServices {
   /** Stopped services that were scaled up again, but have not started a task yet. */
   readonly restarted = new Map<string, ReplicaChange>()
 
-  /** Wraps the crash journal, so that every journal entry is also tracked here. */
+  /** Returns a wrapper around `journal` that also records each replica change in this object. */
   recording(journal: ReplicaJournal): ReplicaJournal {
     return {
       pins: journal.pins,
@@ -46,9 +46,10 @@ export interface Cleanup extends Pick<AcceptedAction, 'leftovers' | 'revertOnQui
 }
 
 /**
- * Finishes the cleanup after the operation's steps have ended. If the cluster is unreachable, it retries
- * until `signal` aborts.
- * @returns a sentence for the audit log if a change was reverted
+ * Runs during shutdown, after the operation's steps have ended. Reverts the operation's temporary changes
+ * and waits for stopped services to start again. If the cluster is unreachable, it retries until `signal`
+ * aborts.
+ * @returns a sentence for the audit log if a change was reverted, or null
  */
 export async function finishCleanup(
   { scaled, revertOnQuit }: Cleanup,
@@ -74,8 +75,8 @@ export async function finishCleanup(
 }
 
 /**
- * True if a task has started, or if someone else removed or stopped the service. Ignores health checks, which can
- * take minutes.
+ * Returns true once a task of the service has started. It does not wait for health checks, which can take
+ * minutes. Also returns true if someone else has removed or stopped the service, because no task will start.
  */
 async function hasStarted(engine: Engine, serviceId: string, signal: AbortSignal): Promise<boolean> {
   try {
@@ -116,7 +117,7 @@ export function describeLeftovers({ scaled, leftovers }: Cleanup, operation: Ope
   ]
 }
 
-/** The detail of the audit entry. */
+/** Builds the audit log text for an operation that was running when Swarmdeck quit. */
 export function describeOutcome({ state, detail }: Operation, notes: readonly string[]): string {
   const summary =
     state === 'running'

@@ -1,5 +1,6 @@
-// A crash, a cancellation or a failed start can leave a temporary placement constraint (a pin) on a
-// service. This module removes the constraint once the service is running again.
+// Swarmdeck adds a temporary placement constraint (a "pin") to keep a restarting service on the node with its
+// data. A crash, a cancellation or a failed start can leave that constraint behind. This module removes it
+// once the service is running again.
 import type { Log } from '../../core/deps.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import { checkPin, removePin, removePinCommand, type PinStore } from '../storage/index.ts'
@@ -11,7 +12,10 @@ const REQUEST_TIMEOUT_MS = 30_000
 interface PinReleaseDeps {
   readonly store: PinStore
   readonly clusters: Pick<Clusters, 'snapshot' | 'engine' | 'connection'>
-  /** True if an operation is running on the service. Removing the constraint would then supersede that operation. */
+  /**
+   * True while an operation is changing the service. The constraint is kept during that time, because
+   * removing it would interrupt that update.
+   */
   readonly isChanging: (connectionId: string, service: string) => boolean
   readonly isHeld: (serviceId: string) => boolean
   readonly log: Log
@@ -70,7 +74,8 @@ export function releasePins({ store, clusters, isChanging, isHeld, log }: PinRel
       if (clusters.connection(connectionId).readOnly || isHeld(pin.id)) return
       const engine = await clusters.engine(connectionId, signal)
       const status = await checkPin(engine, pin, state.nodes, signal)
-      // An operation may have pinned the service again in the meantime.
+      // Stop if another operation added a new constraint to the service while the requests above were
+      // running.
       if (tracked.get(keyOf(connectionId, pin.id)) !== entry) return
       if (status.state !== 'running' && status.state !== 'removed' && status.state !== 'elsewhere') return
       await removePin(engine, pin, journal(connectionId), signal)
@@ -87,7 +92,7 @@ export function releasePins({ store, clusters, isChanging, isHeld, log }: PinRel
 
   return {
     journal,
-    /** @returns one sentence for each temporary constraint that is still in place */
+    /** Stops polling, and returns a message for each temporary constraint that is still in place. */
     close: (): string[] => {
       closing.abort()
       if (timer !== null) clearTimeout(timer)
@@ -95,7 +100,7 @@ export function releasePins({ store, clusters, isChanging, isHeld, log }: PinRel
         .filter(({ pin }) => pin.constraints.length > 0)
         .map(
           ({ pin }) =>
-            `${pin.name} still has a temporary constraint, which Swarmdeck removes after its next start; to remove the constraint yourself once the service is running, use: ${removePinCommand(pin)}`,
+            `${pin.name} still has a temporary constraint. It is removed automatically after Swarmdeck starts again. To remove it manually, wait until the service is running, then run: ${removePinCommand(pin)}`,
         )
     },
   }

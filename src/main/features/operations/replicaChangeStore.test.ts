@@ -48,7 +48,7 @@ describe('temporary replica counts', () => {
     expect(reopen(true).abandoned()).toHaveLength(1)
   })
 
-  it('are deleted once restored, and with their connection', () => {
+  it('are deleted when they are restored or their connection is deleted', () => {
     const journal = reopen()
     journal.save('c1', web)
     journal.save('c1', { ...web, id: 's2' })
@@ -123,7 +123,7 @@ describe('temporary replica counts of a killed process', () => {
     expect(reopen().abandoned()).toEqual([])
   })
 
-  it('are not restored if the service has a different count by now', async () => {
+  it('are not restored if the service has since been scaled to another count', async () => {
     await restart(running).see(5)
     expect(ran).toEqual([])
     expect(reopen().abandoned()).toEqual([])

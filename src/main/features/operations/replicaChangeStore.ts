@@ -1,6 +1,6 @@
-// The `second_tasks` table records temporary changes to replica counts, so that they can be reverted after
-// a crash. For example, a drain adds a second replica. A volume migration stops the services that write to
-// the volume.
+// Records temporary changes to replica counts in the `second_tasks` table, so that they can be reverted after
+// a crash. Such changes come from drains, which add a replica, and from volume migrations, which scale
+// services to 0.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import { withStoreErrors } from '../../core/store/database.ts'
@@ -9,7 +9,7 @@ import { hasInstanceExited, createInstanceId } from '../../core/store/processIns
 export interface ReplicaChange {
   readonly id: string
   readonly name: string
-  /** The original and the temporary replica count. */
+  /** `from` is the original replica count, and `to` is the temporary count. */
   readonly from: number
   readonly to: number
 }
@@ -23,7 +23,7 @@ export interface ReplicaChangeStore {
   save(connectionId: string, change: ReplicaChange): void
   remove(connectionId: string, serviceId: string): void
   findOriginal(connectionId: string, serviceId: string): number | undefined
-  /** Entries whose process has exited. */
+  /** Lists the changes made by Swarmdeck processes that exited without reverting them. */
   abandoned(): AbandonedReplicaChange[]
 }
 

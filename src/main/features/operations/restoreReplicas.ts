@@ -40,7 +40,7 @@ export function restoreReplicas({
   check()
   return stop
 
-  /** Null if the service is unknown so far, or is no longer replicated. */
+  /** Returns null if the service is not in the cached cluster state, or is not a replicated service. */
   function replicasOf(connectionId: string, serviceId: string): number | null {
     const mode = clusters.snapshot(connectionId)?.services.get(serviceId)?.mode
     return mode?.kind === 'replicated' ? mode.replicas : null

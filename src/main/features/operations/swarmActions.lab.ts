@@ -14,7 +14,10 @@ const context: HandlerContext = {
   caller: { via: 'rest', user: 'tester' },
 }
 const revealedSecrets = new Set<string>()
-/** Collects responses to check them for leaked secrets. Omits responses to explicit requests for a token or key. */
+/**
+ * Collects responses to check them for leaked secrets. Omits responses to explicit requests for a token or
+ * key.
+ */
 const responses: unknown[] = []
 const ids = new Map<string, string>()
 let lab: FreshLab
@@ -60,7 +63,7 @@ const expectConverged = async (node: string, input: ActionInput): Promise<Operat
   expect(end).toMatchObject({ state: 'converged', error: null })
   return end
 }
-/** Reads the live cluster state, as the interface does. */
+/** Reads the cluster's health through the same handler as the UI. */
 const health = (node: string) => app.handlers.cluster.health({ connectionId: idOf(node) }, context)
 const details = (node: string) => record(app.handlers.swarm.details({ connectionId: idOf(node) }, context))
 
@@ -107,7 +110,7 @@ describe.skipIf(!canStartLab)('swarm actions, on the lab', () => {
       `docker swarm init --advertise-addr ${lab.address('node1')} --default-addr-pool 10.90.0.0/16 --default-addr-pool-mask-length 26 --autolock`,
     ])
     const end = await expectConverged('node1', init)
-    // The node reports as ready shortly after it becomes the leader.
+    // Retry, because the node becomes ready only shortly after it becomes the leader.
     await eventually(async () => expect((await health('node1')).overall).toBe('healthy'))
     const id = await docker('node1', 'info', '--format', '{{.Swarm.Cluster.ID}}')
     expect(end.target).toMatchObject({ kind: 'cluster', id })
@@ -267,7 +270,8 @@ describe.skipIf(!canStartLab)('swarm actions, on the lab', () => {
     await expect(run('node1', { kind: 'swarm.leave' })).rejects.toMatchObject({ code: 'swarm.locked' })
     const { detail } = await expectConverged('node1', { kind: 'swarm.unlock' })
     await eventually(async () => expect((await health('node1')).quorum).toMatchObject({}))
-    // Unlocking sometimes breaks overlay networks (a Docker bug). The only way to detect this is to create a network.
+    // Unlocking sometimes breaks overlay networks (a Docker bug). The only way to detect this is to create a
+    // network.
     const networkError = await docker('node1', 'network', 'create', '--driver', 'overlay', 'tried').then(
       () => '',
       (error: unknown) => String(error),
@@ -369,7 +373,7 @@ describe.skipIf(!canStartLab)('swarm actions, on the lab', () => {
       async () => void (await docker('node1', 'network', 'create', '--driver', 'overlay', 'back')),
     )
     await expect(run('node1', { kind: 'swarm.leave' })).rejects.toMatchObject({ code: 'swarm.lastManager' })
-    // The network appears in the cluster state a moment later.
+    // Retry, because the new network takes a moment to appear in the cached cluster state.
     await eventually(async () => {
       const before = await preview('node1', { kind: 'swarm.leave', force: true })
       expect(before).toMatchObject({ typedName: 'node1', destructive: true })

@@ -82,7 +82,7 @@ it('no action leaks a join token or an unlock key, whether it is accepted or rej
     echoWrites(options)
     await watched.previewAndRun(input)
   }
-  // Background work has produced its output by now.
+  // Background work has produced its output by now, so that output is checked for secrets too.
   watched.seen.push(await watched.app.handlers.swarm.details({ connectionId }, context).catch(String))
   const audit = await watched.app.handlers.actions.audit({ connectionId, limit: 500 }, context)
   const written = audit.map(({ what }) => what).filter((what) => what.startsWith('swarm.'))
@@ -92,7 +92,7 @@ it('no action leaks a join token or an unlock key, whether it is accepted or rej
   expectNoSecret(JSON.stringify(watched.seen))
   expectNoSecret(JSON.stringify(audit))
   expectNoSecret(watched.logged.join('\n'))
-  // Docker did receive the full token.
+  // Confirm that the token was really sent to Docker. Otherwise the checks above would prove nothing.
   expect(JSON.stringify(watched.fake.postsTo('/swarm/join'))).toContain(tokens.Manager)
 })
 

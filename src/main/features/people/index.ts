@@ -1,4 +1,4 @@
-// Access tokens for the browser host.
+// Creates, lists and revokes the named access tokens for Swarmdeck's web server.
 import {
   highestRole,
   type FindRequirement,
@@ -18,7 +18,7 @@ export { parseBearerToken, generateToken, tokensMatch, tokenPattern } from './to
 
 interface ResourceScope {
   readonly connectionId?: string
-  /** The minimum role, if it depends on the resource. */
+  /** The minimum role needed for this particular resource, if it has such a requirement. */
   readonly role?: Role
   readonly parts: StackResources
 }
@@ -31,9 +31,9 @@ export type ResourceResolvers = Readonly<
 >
 
 interface TokenRules {
-  /** The enabled rules, by the id of the token that owns them. */
+  /** Returns the enabled automation rules, grouped by the ID of the token that owns them. */
   readonly byToken: () => ReadonlyMap<string, OwnedRule[]>
-  /** Disables the rules of tokens that were revoked or have expired. */
+  /** Disables the automation rules whose owner's token was revoked or has expired. */
   readonly disableOrphaned: (caller: Caller) => void
 }
 
@@ -49,7 +49,7 @@ export function createPeopleFeature(
 ) {
   const find: FindRequirement = (kind, ids) => {
     const found = ids.flatMap((id) => resolvers[kind](String(id)) ?? [])
-    // Let the handler report that the resource does not exist.
+    // If the resource does not exist, require no cluster access, so that the handler can return "not found".
     if (found.length === 0) return { clusters: 'none' }
     const roles = found.flatMap(({ role }) => role ?? [])
     return {
@@ -58,7 +58,9 @@ export function createPeopleFeature(
     }
   }
   const sources: StackScopeDeps = { clusters, volumes, findResource: (kind, id) => resolvers[kind](id) }
-  /** Keyed by token id, so that all sessions of a token share one scope. */
+  /**
+   * Caches each token's stack permissions by token ID, so that all sessions of a token share the same object.
+   */
   const stackScopes = new Map<string, OwnStacks>()
   const people = new TokenStore(
     store.database,
@@ -95,7 +97,7 @@ export function createPeopleFeature(
     const entry = { connectionId: null, connectionName: '', who, via, what, target, text }
     store.audit.add({ ...entry, command: null, outcome: 'done', detail: '' })
   }
-  /** Accepts a connection's id or name. */
+  /** Accepts a connection's ID or name. */
   const resolveConnectionId = (reference: string): string => {
     const saved = clusters.all()
     const found = saved.find(({ id }) => id === reference) ?? saved.find(({ name }) => name === reference)

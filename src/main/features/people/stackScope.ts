@@ -25,7 +25,10 @@ export interface StackScopeDeps {
   readonly clusters: Pick<Clusters, 'engine' | 'get' | 'snapshot'>
   /** Lists the volumes of all reachable nodes. */
   readonly volumes: (connectionId: string, signal: AbortSignal) => Promise<readonly Volume[]>
-  /** Returns a resource's cluster and related objects, or nothing if it does not exist. */
+  /**
+   * Looks up a Swarmdeck resource, such as an operation, and returns its cluster and the Docker objects that
+   * it affects.
+   */
   readonly findResource: (
     kind: ResourceKind,
     id: string,
@@ -54,8 +57,8 @@ export function createStackScope(
 ): OwnStacks {
   const scope = { names: new Set(stacks) }
   /**
-   * The objects that were changed with this token. The token keeps access to view them, even if their names
-   * lack the stack prefix.
+   * The Docker objects that were changed with this token. They stay visible to the token even if their names
+   * do not start with one of its stack names.
    */
   const changed = new Set<string>()
 
@@ -63,7 +66,7 @@ export function createStackScope(
     if (kind === 'stack') return scope.names.has(id)
     if (!isObject(kind)) {
       const found = findResource(kind, id)
-      // Let the handler report that the resource does not exist.
+      // Allow access to a resource that does not exist, so that the handler can return "not found".
       return !found || has(found.connectionId ?? connectionId, found.parts)
     }
     const state = connectionId === null ? null : clusters.snapshot(connectionId)
@@ -75,10 +78,11 @@ export function createStackScope(
       kind === 'network' ? [...state.networks.values()].find(({ name }) => name === id) : undefined
     if (network !== undefined) return isIn(scope, network)
     if (changed.has(`${connectionId} ${kind} ${id}`)) return true
-    // Treat everything before the last underscore as the stack name, because `shop_eu_web` may belong to an unknown
-    // stack `shop_eu` rather than to `shop`.
+    // The object is not in the cached state, so infer its stack from its name. Use everything before the last
+    // underscore, because `shop_eu_web` may belong to a stack named `shop_eu` rather than to `shop`.
     if (kind === 'service' || kind === 'network') return scope.names.has(/^(.*)_/.exec(id)?.[1] ?? '')
-    // Other objects often have underscores in their names (`shop_db_password`), so use the longest matching stack name.
+    // Secrets, configs and volumes often have more underscores (`shop_db_password`). For them, use the
+    // longest prefix that is the name of a known stack.
     for (let end = id.lastIndexOf('_'); end > 0; end = id.lastIndexOf('_', end - 1)) {
       const stack = id.slice(0, end)
       if (scope.names.has(stack) || existingStacks.has(stack)) return scope.names.has(stack)
@@ -88,7 +92,10 @@ export function createStackScope(
   const has: OwnStacks['has'] = (connectionId, targets) =>
     targets?.every((part) => isInScope(connectionId, part)) ?? false
 
-  /** Queries Docker, because the cluster state can be seconds old. Resolves names the same way as the handlers. */
+  /**
+   * Finds the stacks that own an object. It queries Docker, because the cached state can be seconds old.
+   * Names must be resolved exactly as in the API handlers, or a different object could be checked.
+   */
   async function readOwners(
     connectionId: string,
     kind: ObjectKind,
@@ -144,7 +151,7 @@ export function createStackScope(
         throw missing
       }
       if (connectionId === null) throw missing
-      // Missing objects and objects of other stacks get the same error.
+      // An object in another stack is reported as missing, so that the caller cannot tell whether it exists.
       const found = await readOwners(connectionId, kind, id, signal).catch((error: unknown) => {
         if (error instanceof AppError && error.code === 'engine.notFound') return null
         throw error

@@ -1,6 +1,6 @@
-// Stores hashes of the named access tokens for Swarmdeck's web server. Each open page or request counts as
-// a session. A session ends when its token expires or is revoked. This includes a revocation by another
-// process that shares the data folder.
+// Stores hashes of the named access tokens for Swarmdeck's web server, and tracks their sessions. Each open
+// page or running request is a session. A session is closed when its token expires or is revoked, even if
+// another Swarmdeck process with the same data folder revoked it.
 import { createHash, randomUUID } from 'node:crypto'
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
@@ -57,7 +57,7 @@ const columns = 'id, name, role, clusters, stacks, created_at, expires_at, last_
 const SESSION_CHECK_INTERVAL_MS = 2_000
 const LAST_USED_PRECISION_MS = 60_000
 
-/** A plain hash is enough, because a token has 256 random bits. */
+/** No salt or slow password hash is needed, because a token has 256 random bits and cannot be guessed. */
 const hashOf = (token: string): string => createHash('sha256').update(token).digest('hex')
 const isExpired = ({ expiresAt }: StoredToken): boolean =>
   expiresAt !== null && Date.parse(expiresAt) <= Date.now()
@@ -86,7 +86,7 @@ const readRows = (database: DatabaseSync, where: string, ...values: string[]): S
       .map((each) => row.parse(each)),
   )
 
-/** Supplies the access checks that depend on other features. */
+/** Builds a token's access checks. It is injected because the checks need data from other features. */
 type ScopeResolver = (token: Pick<StoredToken, 'id' | 'stacks'>) => Pick<Access, 'stacks' | 'find'>
 
 export class TokenStore {
@@ -111,7 +111,7 @@ export class TokenStore {
     return this.#rows('TRUE ORDER BY name COLLATE NOCASE')
   }
 
-  /** Errors: `object.name` */
+  /** Throws `object.name` if a token with this name already exists. */
   add({ name, role: tokenRole, clusters, stacks, expiresAt }: PersonDraft): {
     readonly id: string
     readonly token: string
@@ -145,7 +145,7 @@ export class TokenStore {
 
   /**
    * Starts a session. Returns null if the token is unknown or has expired.
-   * @param from for example `Firefox from 10.20.0.40`
+   * @param from describes the client, for example `Firefox from 10.20.0.40`
    * @param end called to close the session if the token becomes invalid
    */
   authenticate(token: string, from: string, end: () => void): TokenSession | null {

@@ -1,4 +1,5 @@
-// Proposes, previews and runs `cluster.rebuild`.
+// Implements the `cluster.rebuild` action, which restores a cluster, a stack or a lost node's services from
+// backups.
 import { rebuildCluster, type RebuildScope } from '../../../shared/actions/rebuild.ts'
 import type { RebuildProposal } from '../../../shared/contract/rebuild.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -13,8 +14,8 @@ import { applyChoices, proposeMapping } from './nodeMapping.ts'
 import type { RebuildAction, RebuildContext, RebuildTools } from './rebuildTools.ts'
 
 /**
- * The connections on which a restore is running. Only one restore can run per connection, because they
- * would share a journal.
+ * The IDs of the connections on which a restore is running. Each connection has a single progress journal,
+ * so it can run only one restore at a time.
  */
 const running = new Set<string>()
 

@@ -1,4 +1,4 @@
-// Creates a service from its saved spec.
+// Recreates services from the specs in a backup.
 import { AppError } from '../../../shared/errors.ts'
 import type { ClusterDefinition } from '../../../shared/model/clusterDefinition.ts'
 import { getPath, listOf, recordOf, textOf } from '../../../shared/util/json.ts'
@@ -15,9 +15,10 @@ const idsByName = (objects: LiveSwarm['secrets']) =>
   Object.fromEntries(objects.map(({ id, name }) => [name, id]))
 
 /**
- * Returns a factory for the steps that create services. The factory takes a service's spec without the
- * constraints that pin it to the nodes with its data.
- * @param specs the specs to create, by name
+ * Returns a function that builds the step to create one service. Its argument, `unpinned`, is the service's
+ * spec before constraints were added to keep the service with its restored data. The step compares that with
+ * the final spec, and writes any added constraints to the stack file.
+ * @param specs the final specs, by service name
  */
 export function createServiceSteps(
   {
@@ -53,8 +54,8 @@ export function createServiceSteps(
         signal,
       )
       created.add(spec.Name)
-      // Once a service uses a restored volume, its contents differ from the backup. A later restore must
-      // therefore treat the volume as existing data.
+      // Once its services are running, a restored volume no longer matches the backup. Remove the volume from
+      // the journal, so that a later restore treats it as existing data.
       for (const { node, volume, services } of restores)
         if (services.includes(spec.Name) && services.every((name) => created.has(name)))
           tools.rebuildJournal().forgetVolume(`${node.id}/${volume}`)

@@ -1,4 +1,4 @@
-// The preview of a cluster or stack restore.
+// Builds the preview that the user confirms before a cluster or stack is restored.
 import { isApp } from '../../../shared/apps/appRecord.ts'
 import { consequence, pluralize } from '../../core/actions/consequence.ts'
 import { labelsOf } from '../apps/index.ts'
@@ -39,7 +39,7 @@ export function describePlan(
         'warn',
         'Existing services and their data do not change',
         existing.map(({ Name }) => Name),
-        'To replace their data, restore its backup in place.',
+        'To replace the data of a service, restore its backup in place on the Backups page.',
       ),
       ...describeList(
         'warn',
@@ -62,7 +62,7 @@ export function describePlan(
         'warn',
         'Databases that need their previous password',
         copied,
-        'A password can be changed only while a dump is loaded.',
+        'Swarmdeck can set a new password only when it restores a database from a dump.',
       ),
       ...describeList(
         'busy',

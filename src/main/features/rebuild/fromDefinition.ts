@@ -34,7 +34,10 @@ interface Inventory {
   readonly definition: ClusterDefinition
   readonly backups: readonly StoredBackup[]
   readonly live: LiveSwarm
-  /** The backed-up service specs. `pending` services are missing from the swarm, unlike `existing` services. */
+  /**
+   * Service specs from the backup. `pending` holds the services to create, and `existing` those already in
+   * the swarm.
+   */
   readonly pending: readonly RawSpec[]
   readonly existing: readonly RawSpec[]
   readonly secrets: SecretValues
@@ -85,8 +88,8 @@ export async function readDefinitionSource(
         ...node,
         data: definition.data.filter(({ nodeId }) => nodeId === node.id).map(({ name }) => name),
       }))
-      // A node that rejoined the swarm is listed twice. A lookup by hostname finds the first entry, so sort the
-      // entry with the data first.
+      // A node that rejoined the swarm is listed twice. A lookup by hostname finds the first entry, so sort
+      // the entry with the data first.
       .sort((a, b) => a.hostname.localeCompare(b.hostname) || b.data.length - a.data.length),
     missingSecrets,
     plan: async (mapping) => {
@@ -109,13 +112,16 @@ export async function readDefinitionSource(
   }
 }
 
-/** Canaries are not restored, so the app must get all requests. */
+/** Removes the label that splits an app's traffic with its canary, because canaries are not restored. */
 function withoutCanaryWeight(spec: RawSpec): RawSpec {
   const { [weightKey(spec.Name)]: _, ...Labels } = labelsOf(spec)
   return isApp(Labels) ? { ...spec, Labels } : spec
 }
 
-/** Returns the labels that switch off automatic deploys and previews, so that no new commit runs on unchecked data. */
+/**
+ * Returns the labels that turn off an app's automatic deploys and preview deployments. No new commit should
+ * be deployed before the user has checked the restored data.
+ */
 function getManualDeployLabels(spec: RawSpec): Record<string, string> {
   const record = readAppRecord(labelsOf(spec))
   const previews = readPreviewSettings(labelsOf(spec))
@@ -213,8 +219,8 @@ function createSteps(plan: DefinitionPlan, outcomes: string[], tools: RebuildToo
   const { databases = [], others = [] } = Object.groupBy(services, ({ spec }) =>
     databaseStorage(spec) === null ? 'others' : 'databases',
   )
-  // If a service's ID differs from the backup, an interrupted restore may have created the service without
-  // checking it.
+  // An existing service with a different ID than in the backup may have been created by an interrupted
+  // restore. That restore may not have verified the service, so verify it now.
   const unchecked = plan.existing.filter(({ Name }) =>
     definition.services.some(
       ({ id, name }) => name === Name && !live.services.some((each) => each.id === id),

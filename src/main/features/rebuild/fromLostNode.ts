@@ -32,14 +32,20 @@ interface Loss {
   readonly lost: SwarmNode
   readonly state: ClusterState
   readonly services: readonly Service[]
-  /** The local volumes of the services, each with its newest usable backup from the lost node. */
+  /**
+   * Maps each local volume of the affected services to the backup to restore. Undefined if there is no usable
+   * backup.
+   */
   readonly volumes: ReadonlyMap<string, StoredBackup | undefined>
-  /** Services that had data on the lost node but stay where they are. */
+  /**
+   * Services that have backups from the lost node but are not restored, because they also have data on other
+   * nodes.
+   */
   readonly skipped: readonly string[]
   readonly unreachableDestinations: readonly string[]
 }
 
-/** Errors: `input.invalid` if the node is running, `engine.notFound` if nothing depends on the node. */
+/** Throws `input.invalid` if the node is still running, and `engine.notFound` if no service depends on it. */
 export async function readLostNodeSource(reference: string, context: RebuildContext): Promise<RebuildSource> {
   const { tools, signal } = context
   const state = await tools.clusterState(signal)
@@ -48,7 +54,7 @@ export async function readLostNodeSource(reference: string, context: RebuildCont
   const backups = listings
     .flatMap((listing) => (listing.status === 'fulfilled' ? listing.value : []))
     .filter((backup) => tools.copies.isOwn(backup) && isUsable(backup))
-    // A network share outlives the node that read it.
+    // Ignore backups of network shares, because a share's data is not lost along with the node.
     .filter(({ dataId }) => dataId?.startsWith('share:') !== true)
     .sort((a, b) => b.createdAt.localeCompare(a.createdAt))
   const findBackups = (volume: string, users: readonly Service[]): StoredBackup[] =>
@@ -68,8 +74,8 @@ export async function readLostNodeSource(reference: string, context: RebuildCont
   const isAffected = (service: Service): boolean => {
     const { mode, constraints, withoutData, data } = service
     const wasAllowed = meetsConstraints(lost, constraints)
-    // Docker no longer has the labels or ID of a removed node. Use the backups to find the services that ran
-    // on it.
+    // If the lost node was removed from the swarm, its labels and ID are gone, so constraints cannot be
+    // matched against it. In that case, use the backups to tell whether the service ran there.
     if (isStranded(service)) return wasAllowed || (!state.nodes.has(lost.id) && hadData(service))
     if (!wasAllowed || mode.kind !== 'replicated' || mode.replicas > 1 || data.localVolumes.length === 0)
       return false
@@ -85,8 +91,9 @@ export async function readLostNodeSource(reference: string, context: RebuildCont
   const volumes = new Map(
     services.flatMap((service) =>
       service.data.localVolumes.map((volume) => {
-        // The latest backup may come from another node, if the volume moved to the lost node afterward. Do not use
-        // such a backup if the service may have started with an empty volume on that other node.
+        // Prefer a backup that was made on the lost node. There may be none if the volume moved there
+        // recently. Fall back to another node's backup only if no service can be using a volume of this name
+        // elsewhere. Otherwise that backup could be of a new, empty volume.
         const candidates = findBackups(volume, services)
         const isOnlyCopy =
           isStranded(service) && !other.some(({ data }) => data.localVolumes.includes(volume))
@@ -118,7 +125,7 @@ export async function readLostNodeSource(reference: string, context: RebuildCont
   }
 }
 
-/** Returns a placeholder if the node has been removed from the swarm. */
+/** If the node has already been removed from the swarm, returns a placeholder node with the state `down`. */
 function findLostNode(
   reference: string,
   { nodes, services }: ClusterState,
@@ -214,11 +221,11 @@ async function planReplacement(loss: Loss, node: SwarmNode, context: RebuildCont
       consequence(
         'warn',
         'Changes made after the backups are not restored.',
-        `If ${lost.hostname} returns, its volumes still have them.`,
+        `If ${lost.hostname} comes back, those changes are still in its volumes.`,
       ),
       ...describeList(
         'warn',
-        'Destinations that cannot be read',
+        'Backup destinations that cannot be read',
         loss.unreachableDestinations,
         'They may have newer backups.',
       ),

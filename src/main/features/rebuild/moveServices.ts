@@ -10,7 +10,10 @@ import type { VolumeRestore } from './restoreVolumes.ts'
 
 export type VolumeReplacement = VolumeRestore & { readonly from: string }
 
-/** Changes all mounts and constraints in one update, so that the service never starts with only part of its data. */
+/**
+ * Changes all mounts and constraints in one update, so that the service never starts with only part of its
+ * data.
+ */
 export const moveStep = (
   {
     id,
@@ -41,8 +44,8 @@ export const moveStep = (
     const { nodes, services } = steps.state()
     moved.add(before.Name)
     for (const { from, volume, node, backup, services: users } of restores) {
-      // Wait until every service that uses the volume has moved. Until then, a resumed restore must still find
-      // the backup listed under the lost node.
+      // Reassign the volume's backups to the new node only after all of its services have moved. If the
+      // restore is interrupted earlier, the next attempt must still find the backup under the lost node.
       if (!users.every((name) => moved.has(name))) continue
       const isUnique = [...nodes.values()].filter(({ hostname }) => hostname === node.hostname).length === 1
       const isOldInUse = [...services.values()].some(

@@ -1,4 +1,4 @@
-// Decides which backup goes into which volume when services are recreated from a cluster definition.
+// Decides which backup to restore into which volume when services are recreated from a cluster backup.
 import { AppError } from '../../../shared/errors.ts'
 import { isUsable } from '../../../shared/model/backup.ts'
 import type { ClusterDefinition } from '../../../shared/model/clusterDefinition.ts'
@@ -25,7 +25,7 @@ interface DataInput {
   readonly mapping: NodeMapping
 }
 
-/** Errors: `engine.conflict` if an interrupted restore left an incomplete volume. */
+/** Throws `engine.conflict` if an interrupted restore left an incomplete volume. */
 export async function planData(
   { definition, backups, pending, mapping }: DataInput,
   context: RebuildContext,
@@ -174,10 +174,14 @@ export async function planData(
   }
   return {
     restores,
-    // A share comes before its subfolders, because their files would make the share count as not empty.
+    // Restore a share before any of its subfolders. Only an empty share is restored, and restoring a
+    // subfolder first would put files in it.
     shareRestores: shareRestores.toSorted((a, b) => a.share.address.length - b.share.address.length),
     risks,
-    /** Prefers the nodes on which the service ran, because other nodes can have stale volumes with the same name. */
+    /**
+     * Returns the nodes that will hold the service's data. Prefers the replacements for the nodes on which
+     * the service was running, because other nodes may have had stale volumes with the same name.
+     */
     findDataNodes: (service: string): SwarmNode[] => {
       const all = locations.filter(({ services }) => services.includes(service))
       const used = all.filter(({ oldNodeId }) => ranOn(service, oldNodeId))

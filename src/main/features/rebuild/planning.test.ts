@@ -84,7 +84,7 @@ test('a failure skips the later steps of that service only', async () => {
   expect([await run('db', fail), await run('db'), await run('web')]).toEqual(['failed', 'skipped', 'done'])
 })
 
-test('takes an unsaved database password from its app, and otherwise asks for it', async () => {
+test('reads a database password that is missing from the backup from its app, or else asks the user', async () => {
   const ContainerSpec = {
     Image: 'postgres:17',
     Env: ['POSTGRES_PASSWORD_FILE=/run/secrets/pw'],

@@ -1,4 +1,5 @@
-// Simulates the network test for the demo. No packets are sent; the demo engine lists the blocked routes.
+// Simulates the network test in demo mode. No packets are sent. Instead, the simulated Docker engine reports
+// which pairs of nodes should appear blocked.
 import { z } from 'zod'
 import type { BrokenRoute, NetworkTest } from '../../../../shared/model/networkTest.ts'
 import type { Host } from '../../../core/hosts/host.ts'
@@ -65,7 +66,7 @@ export async function runDemoNetworkTest(
       gossipUdp: encodeMatrix(() => 'o'),
       data: encodeMatrix(({ from, to }) => (isBlocked(from.id, to.id) ? 'x' : 'o')),
     },
-    // Deterministic, so that a pair always shows the same latency.
+    // Derive the fake latency from the index, so that a pair of nodes always shows the same value.
     latencies: pairs.map(({ isSame }, index) => (isSame ? null : 0.4 + ((index * 7) % 9) / 10)),
     broken,
   }

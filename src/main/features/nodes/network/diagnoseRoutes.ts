@@ -1,4 +1,5 @@
-// Probes routes between nodes, then retries the failed ones while watching which firewall rule drops packets.
+// Tests the routes between nodes. Failed routes are tested a second time, and the firewall's packet counters
+// are compared before and after to find the rule that drops the packets.
 import {
   explainLosses,
   type PacketLossCause,
@@ -17,11 +18,11 @@ const MAX_FIREWALLS_READ = 12
 
 export interface RouteDiagnosis<R> {
   readonly results: ReadonlyMap<R, ProbeResult>
-  /** Contains only broken routes. */
+  /** The likely cause of each broken route. Working routes have no entry. */
   readonly causes: ReadonlyMap<R, PacketLossCause>
 }
 
-/** Throws only the signal's reason. */
+/** Failures are reported in the result. This function throws only if `signal` aborts. */
 export async function diagnoseRoutes<R extends NetworkRoute>(
   { probers, hosts }: StartedProbers,
   routes: readonly R[],

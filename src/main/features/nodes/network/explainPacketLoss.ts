@@ -15,7 +15,7 @@ export interface FailedRoute {
   readonly to: RouteEndpoint
   readonly proto: 'tcp' | 'udp'
   readonly port: number
-  /** Packets or connection attempts sent between the two rule snapshots. */
+  /** The number of packets or connection attempts sent while the firewall's counters were being watched. */
   readonly sent: number
   /** The connection was actively refused, as opposed to timing out. */
   readonly isRefused: boolean
@@ -24,15 +24,20 @@ export interface FailedRoute {
 
 export interface PacketLossCause {
   readonly reason: string
-  /** In the firewall's own syntax. Empty if no rule was found. */
+  /** The rule that drops the packets, in the firewall's own syntax. Empty if no rule was found. */
   readonly rule: string
-  /** For example `node3, table inet filter, chain input`. */
+  /** Where the rule is defined, for example `node3, table inet filter, chain input`. */
   readonly place: string
-  /** The fix for this port, followed by the fix for all blocked ports on the node. */
+  /**
+   * Suggested fixes. The first opens this port. If the node blocks several ports, a second opens all of them.
+   */
   readonly remedies: readonly Remedy[]
 }
 
-/** Firewall rules before and after the packets were sent, by node id. Null if they could not be read. */
+/**
+ * Maps each node ID to the node's firewall rules before and after the test packets were sent. The value is
+ * null if the rules could not be read.
+ */
 export type RuleSnapshots = ReadonlyMap<
   string,
   { readonly before: FirewallRules; readonly after: FirewallRules } | null
@@ -53,7 +58,10 @@ export function explainLosses(lost: readonly FailedRoute[], rules: RuleSnapshots
   })
 }
 
-/** Prefers the target's inbound rules, the most common cause, over the sender's outbound rules. */
+/**
+ * Checks the receiver's inbound rules before the sender's outbound rules, because they are the likelier
+ * cause.
+ */
 function findBlockingRule(
   { from, to, proto, port, sent }: FailedRoute,
   rules: RuleSnapshots,
@@ -85,7 +93,7 @@ const formatRuleLocation = (name: string, location: RuleLocation): string => {
   return `${name}, table ${family}${location.table}, chain ${location.chain}`
 }
 
-/** The cause must be the first sentence, because cluster health shows only the first sentence. */
+/** The text starts with the cause, because the cluster's health summary shows only the first sentence. */
 function reasonOf(route: FailedRoute, found: BlockedRoute | null, rules: RuleSnapshots): string {
   const { from, to, proto, port, sent, isRefused, reverseWorks } = route
   const label = `${proto.toUpperCase()} ${port}`

@@ -1,5 +1,5 @@
-// Drops overlay packets on one of three nodes. Swarmdeck must report the direction and the firewall rule
-// within minutes, and clear the finding once the rule is removed.
+// Adds a firewall rule that drops overlay packets on one of three nodes. Within minutes, Swarmdeck must
+// report the blocked direction and the rule. The health warning must disappear once the rule is removed.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { sendRequest, startTestHost } from '../../../../testing/server/webHostFixture.ts'
 import type { WebHost } from '../../../server/webHost.ts'

@@ -112,7 +112,7 @@ describe('scheduled network tests', () => {
     expect(await countTestsWithin(60 * MINUTE_MS)).toBe(0)
   })
 
-  it('are repeated soon after a failure, which is reported the second time', async () => {
+  it('are repeated soon after a failure, and report the failure only if it occurs again', async () => {
     await countTestsWithin(MINUTE_MS)
     store.addTest('c1', testOf([broken('n1', 'n2', 1)]))
     expect(await countTestsWithin(10_000)).toBe(0)
@@ -145,7 +145,7 @@ describe('lost packets', () => {
       ({ kind, text, because }) => (kind === 'networkBroken' ? [text, because] : []),
     )
 
-  it('produce one finding per node that cannot receive or send', () => {
+  it('produce one health warning per node that cannot receive or send', () => {
     expect(textsOf([broken('n1', 'n3'), broken('n2', 'n3')])[0]).toBe(
       'n3 gets no packets from n1 and n2 on UDP 4789',
     )

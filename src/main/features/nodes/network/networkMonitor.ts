@@ -1,5 +1,6 @@
-// Runs network tests between nodes, on a schedule and on demand. Only one Swarmdeck process runs the scheduled
-// tests, but every process reports repeated failures in the cluster's health.
+// Runs network tests between nodes, on a schedule and on demand. If several Swarmdeck processes share a
+// database, only one of them runs the scheduled tests. Every process reads the results and shows routes that
+// failed repeatedly in the cluster's health.
 import { byName } from '../../../../shared/text/naturalSort.ts'
 import { isLive } from '../../../../shared/model/connection.ts'
 import { AppError } from '../../../../shared/errors.ts'
@@ -24,16 +25,16 @@ import { testNetwork, type NetworkTestOptions } from './testNetwork.ts'
 
 export interface NetworkMonitorDeps {
   readonly store: NetworkTestStore
-  /** Returns null if the connection is not in use. Never opens it. */
+  /** Returns the cached cluster state, or null if the cluster's connection is not open. Does not connect. */
   readonly getState: (connectionId: string) => ClusterState | null
   readonly nodeLinks: Pick<NodeLinks, 'hostUnlessRefused'>
-  /** Receives the routes to report in the cluster's health. */
+  /** Called with the routes that have failed repeatedly, so that they appear in the cluster's health. */
   readonly reportBrokenRoutes: (connectionId: string, broken: readonly BrokenRoute[]) => void
   readonly log: Log
 }
 
 const POLL_INTERVAL_MS = 5_000
-/** Delay before testing after nodes join or restart, when they are still busy. */
+/** Nodes are busy right after they join or restart, so the next test waits this long. */
 const SETTLE_DELAY_MS = 30_000
 /** A new failure is retested soon to confirm it. */
 const CONFIRM_DELAY_MS = 20_000
@@ -46,8 +47,9 @@ interface TrackedCluster {
   readonly stored: StoredNetworkState
   readonly seenAt: number
   readonly triedAt: number
-  /** IDs and Docker versions of the ready nodes. `changedAt` is when this list changed, or null if a test has run since. */
+  /** The IDs and Docker versions of the ready nodes, joined into one string to detect changes. */
   readonly members: string
+  /** When the ready nodes or their versions last changed. Null if a test has run since then. */
   readonly changedAt: number | null
   readonly round: number
 }
@@ -63,8 +65,8 @@ export class NetworkMonitor {
   }
 
   /**
-   * @param getSavedIds all saved connections
-   * @param getScheduledIds the connections that this process tests on a schedule
+   * @param getSavedIds returns the IDs of all saved connections
+   * @param getScheduledIds returns the IDs of the connections that this process tests on a schedule
    * @returns a function that stops the tests
    */
   start(getSavedIds: () => readonly string[], getScheduledIds: () => readonly string[]): () => void {
@@ -119,7 +121,7 @@ export class NetworkMonitor {
     this.#deps.store.addOverlay(connectionId, test)
   }
 
-  /** Tests all ports between all nodes now. Errors: `connection.notConnected`, `store.failed`. */
+  /** Tests all ports between all nodes immediately. Throws `connection.notConnected` or `store.failed`. */
   async test(connectionId: string): Promise<NetworkState> {
     await this.#running.get(connectionId)
     if (this.#membershipKey(connectionId) === null)
@@ -128,7 +130,9 @@ export class NetworkMonitor {
     return this.state(connectionId)
   }
 
-  /** Copies stored results into the cluster's health, whichever process ran the test. */
+  /**
+   * Updates the cluster's health from the latest stored test, which another Swarmdeck process may have run.
+   */
   #syncHealth(connectionId: string): void {
     const { store, getState, reportBrokenRoutes } = this.#deps
     if (getState(connectionId) === null) return
@@ -143,13 +147,13 @@ export class NetworkMonitor {
     )
   }
 
-  /** @param settleMs how long the cluster must have been tracked before its first test */
+  /** @param initialDelayMs how long to wait after connecting to a cluster before its first test */
   #isDue(connectionId: string, now: number, settleMs = SETTLE_DELAY_MS): boolean {
     const tracked = this.#tracked.get(connectionId)
     const members = this.#membershipKey(connectionId)
     if (tracked === undefined || members === null || this.#running.has(connectionId)) return false
     if (members !== tracked.members) {
-      // Each change restarts the delay, so a rolling upgrade of the nodes triggers only one test.
+      // Every change to the nodes postpones the test again, so a rolling upgrade triggers only one test.
       const changedAt = tracked.members === '' ? null : now
       this.#tracked.set(connectionId, { ...tracked, members, changedAt })
       return false
@@ -161,7 +165,10 @@ export class NetworkMonitor {
     return isChanged || now - last >= Math.min(everyMinutes * 60_000, getRetestDelayMs(latest))
   }
 
-  /** Joins the ids and Docker versions of the ready nodes. Returns null if no test is possible now. */
+  /**
+   * Returns a string that changes when the ready nodes or their Docker versions change. Returns null if the
+   * cluster is disconnected or has fewer than two ready nodes.
+   */
   #membershipKey(connectionId: string): string | null {
     const state = this.#deps.getState(connectionId)
     if (!isLive(state)) return null
@@ -169,7 +176,7 @@ export class NetworkMonitor {
     return ready.length < 2 ? null : ready.map(({ id, engineVersion }) => `${id} ${engineVersion}`).join()
   }
 
-  /** Rejects only with `store.failed`. */
+  /** Broken routes are not errors. Rejects if the test is aborted or its result cannot be stored. */
   #startTest(connectionId: string, isFull: boolean): Promise<void> {
     const running = this.#test(connectionId, isFull).finally(() => this.#running.delete(connectionId))
     this.#running.set(connectionId, running)
@@ -215,8 +222,8 @@ export class NetworkMonitor {
 }
 
 /**
- * Returns the delay until the next test. A broken route shortens the delay, unless one of its nodes could
- * not take part in the last test.
+ * Returns how soon broken routes should be tested again, or Infinity if there are none. A route is ignored
+ * if one of its nodes could not take part in the last test.
  */
 function getRetestDelayMs(latest: NetworkTest | null): number {
   const untestedIds = new Set(latest?.nodes.flatMap(({ id, untested }) => (untested === '' ? [] : [id])))

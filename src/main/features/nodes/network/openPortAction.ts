@@ -1,4 +1,5 @@
-// Opens a Swarm port in a node's firewall with the fix from the latest network test, then tests again.
+// Opens a swarm port in a node's firewall, using the commands that the latest network test suggested. Then
+// runs the network test again.
 import { AppError } from '../../../../shared/errors.ts'
 import type { Remedy } from '../../../../shared/model/machineCheck.ts'
 import { consequence } from '../../../core/actions/consequence.ts'
@@ -11,7 +12,9 @@ interface ResolvedFix {
   readonly id: string
   readonly name: string
   readonly remedy: Remedy
-  /** Includes the commands that persist the rule, if requested. */
+  /**
+   * If the user wants the port to stay open after a reboot, this includes the commands that save the rule.
+   */
   readonly commands: readonly string[]
 }
 

@@ -5,8 +5,8 @@ const script = `LC_ALL=C; export LC_ALL
 { ss -Hlntup || netstat -lntup; } 2>/dev/null`
 
 /**
- * Returns process names by port, such as `7946/udp`. Empty on failure.
- * @throws only the signal's reason
+ * Maps each port in use, such as `7946/udp`, to the name of the process that listens on it. The map is empty
+ * if the command fails. Throws only if `signal` aborts.
  */
 export async function readPortOwners(
   host: Host,
@@ -22,7 +22,9 @@ export async function readPortOwners(
   }
 }
 
-/** Parses `ss -lntup` or `netstat -lntup`. Without root, they name only the user's own processes. */
+/**
+ * Parses the output of `ss -lntup` or `netstat -lntup`. Without root, both omit other users' process names.
+ */
 export function parsePortOwners(output: string): ReadonlyMap<string, string> {
   return new Map(
     output.split('\n').flatMap((line): [string, string][] => {

@@ -1,11 +1,12 @@
-// Checks whether packets arrive on many routes. In each batch, a node sends to at most one node and receives
-// from at most one, so the receiver's UDP counter shows whether the packets arrived. The counter includes
-// unrelated traffic, so inconclusive routes are retried with more packets.
+// Checks whether packets get from one node to another. UDP has no replies, so the test watches the receiving
+// kernel's UDP packet counter. Routes are tested in batches in which each node has at most one sender, so
+// that an increase can be attributed to that sender. The counter also includes unrelated traffic, so
+// inconclusive routes are retried with more packets.
 import type { Prober } from './prober.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 
 export interface NetworkRoute {
-  /** `from` and `to` are node ids. */
+  /** `from` and `to` are node IDs. */
   readonly from: string
   readonly to: string
   readonly address: string
@@ -15,8 +16,10 @@ export interface NetworkRoute {
 
 export interface ProbeResult {
   /**
-   * `closed`: reachable, but nothing is listening. `refused`: rejected by a firewall. `unable`: the sender has no
-   * tool to send with. `unclear`: there was too much unrelated traffic.
+   * - `closed`: the port is reachable, but nothing is listening.
+   * - `refused`: a firewall rejected the connection.
+   * - `unable`: the test could not run, for example because the sender has neither bash nor Python.
+   * - `unclear`: there was too much unrelated traffic to tell.
    */
   readonly state: 'open' | 'closed' | 'lost' | 'refused' | 'unclear' | 'unable'
   readonly sent: number
@@ -26,21 +29,22 @@ export interface ProbeResult {
 
 export type Probers = ReadonlyMap<string, Prober>
 
-/** Time for packets to arrive and appear in the counter. */
+/** How long to wait after sending packets before reading the receiver's packet counter. */
 const DELIVERY_DELAY_MS = 60
 /** How long to measure background traffic before sending. */
 const NOISE_SAMPLE_MS = 150
 const MAX_PACKETS = 4000
 
 /**
- * Throws only the signal's reason.
- * @param times number of packets to send on a route
- * @param isRetry if true, does not determine whether a refused connection was refused by the kernel or a firewall
+ * Throws only if `signal` aborts.
+ * @param getInitialPacketCount returns the number of packets to send on a route
+ * @param isRetry if true, skips the extra check that distinguishes a closed TCP port from a firewall
+ * rejection
  */
 export async function probeRoutes<R extends NetworkRoute>(
   probers: Probers,
   routes: readonly R[],
-  times: (route: R) => number,
+  getInitialPacketCount: (route: R) => number,
   signal: AbortSignal,
   isRetry = false,
 ): Promise<Map<R, ProbeResult>> {
@@ -49,8 +53,8 @@ export async function probeRoutes<R extends NetworkRoute>(
     routes.filter(({ proto }) => proto === 'tcp'),
     isRetry,
   )
-  const packets = routes.filter(({ proto }) => proto === 'udp')
-  if (packets.length === 0) return results
+  const udpRoutes = routes.filter(({ proto }) => proto === 'udp')
+  if (udpRoutes.length === 0) return results
   const counts = async (ids: Iterable<string>): Promise<Map<string, CounterSample>> =>
     new Map(
       await Promise.all(
@@ -63,24 +67,24 @@ export async function probeRoutes<R extends NetworkRoute>(
         }),
       ),
     )
-  const receivers = packets.map(({ to }) => to)
+  const receivers = udpRoutes.map(({ to }) => to)
   const first = await counts(receivers)
   await pause(NOISE_SAMPLE_MS, signal)
   const second = await counts(receivers)
-  /** Unrelated packets per millisecond. */
+  /** The background traffic of each receiving node, in packets per millisecond. */
   const noise = new Map(
     [...second].map(([id, { packets: now, at }]) => {
       const before = first.get(id) ?? { packets: now, at: 0 }
       return [id, (now - before.packets) / (at - before.at)]
     }),
   )
-  let inconclusiveRoutes = packets
+  let inconclusiveRoutes = udpRoutes
   for (const round of ['first', 'again'] as const) {
     const getPacketCount = (route: R): number => {
       const noisePackets = (noise.get(route.to) ?? 0) * (NOISE_SAMPLE_MS + DELIVERY_DELAY_MS)
       return round === 'first'
-        ? times(route)
-        : Math.min(MAX_PACKETS, Math.max(4 * times(route), Math.ceil(8 * noisePackets)))
+        ? getInitialPacketCount(route)
+        : Math.min(MAX_PACKETS, Math.max(4 * getInitialPacketCount(route), Math.ceil(8 * noisePackets)))
     }
     for (const batch of toBatches(inconclusiveRoutes)) {
       signal.throwIfAborted()
@@ -118,7 +122,7 @@ interface CounterSample {
   readonly at: number
 }
 
-/** @param noisePackets upper estimate of the unrelated packets in `counted` */
+/** @param noisePackets a generous estimate of how many of the `counted` packets were unrelated traffic */
 export function classifyDelivery(
   sent: number,
   counted: number,
@@ -128,7 +132,10 @@ export function classifyDelivery(
   return counted - noisePackets >= sent / 2 ? 'open' : 'unclear'
 }
 
-/** Groups routes into as few batches as needed, so that no node sends or receives twice in one batch. */
+/**
+ * Groups routes into batches that can be tested in parallel. No node sends twice or receives twice in a
+ * batch.
+ */
 export function toBatches<R extends NetworkRoute>(routes: readonly R[]): R[][] {
   const batches: { readonly ways: R[]; readonly busy: Set<string> }[] = []
   for (const route of routes) {
@@ -189,8 +196,8 @@ async function probeTcpRoutes<R extends NetworkRoute>(
   const refused = routes.filter((route) => results.get(route)?.state === 'refused')
   for (const entries of Map.groupBy(refused, ({ port }) => port).values()) {
     const counted = await countKernelRefusals(entries)
-    // If only some connections reached a node, its counter does not show which ones. Retest those routes one at
-    // a time. The counter may be off by one.
+    // The kernel counts refused connections from all senders together. If the total shows that only some
+    // senders got through, retest them one at a time to find out which. Allow the count to be off by one.
     const ambiguousRoutes = [...Map.groupBy(entries, ({ to }) => to)].flatMap(([to, inbound]) => {
       const count = counted.get(to) ?? 0
       if (count < CONNECTIONS_PER_ROUTE * inbound.length - 1) return count > 1 ? inbound : []
@@ -206,10 +213,13 @@ async function probeTcpRoutes<R extends NetworkRoute>(
   return results
 }
 
-/** Enough to distinguish the test from unrelated connections. */
+/**
+ * Several connections are opened per route, so that they stand out from unrelated traffic in the kernel's
+ * counter.
+ */
 const CONNECTIONS_PER_ROUTE = 3
 
-/** @param routes must share the source node and the port */
+/** All `routes` must have the same source node and the same port. */
 async function connect(probers: Probers, routes: readonly NetworkRoute[]): ReturnType<Prober['connect']> {
   const [first] = routes
   if (first === undefined) return null

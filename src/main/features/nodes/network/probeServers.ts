@@ -29,11 +29,14 @@ interface ServerRoute extends NetworkRoute {
   readonly target: ProbeServer
 }
 
-/** Sends fewer packets to the gossip port of a server that is in a swarm, because Docker logs every invalid packet. */
+/**
+ * Sends fewer packets to the gossip port of a server that is in a swarm, because Docker logs every invalid
+ * packet.
+ */
 const packetCountOf = (route: ServerRoute): number =>
   route.target.member && route.name === 'gossipUdp' ? 6 : 20
 
-/** Errors: only the signal's reason. */
+/** Reports each result, including failures, through `onProbe`. Throws only if `signal` aborts. */
 export async function probeServers(
   servers: readonly ProbeServer[],
   options: { readonly dataPathPort: number },
@@ -94,7 +97,10 @@ export async function probeServers(
   }
 }
 
-/** Lists a route for every server pair and port, interleaved for parallel probing. Port 2377 is tested only on managers. */
+/**
+ * Lists a route for every pair of servers and every port. Port 2377 is tested only on managers. The order
+ * rotates through the servers, so that neighboring pairs can be tested in parallel.
+ */
 function planRoutes(servers: readonly ProbeServer[], dataPathPort: number): ServerRoute[] {
   return servers.slice(1).flatMap((_, index) =>
     servers.flatMap((source, position) => {
@@ -141,8 +147,8 @@ function toProbeOutcome(
   cause: PacketLossCause | undefined,
 ): Partial<ReachProbe> {
   const { state = 'unable', sent = 0, arrived = 0, latencyMs = null } = tried ?? {}
-  // Packets that Swarmdeck's own firewall rules dropped did reach the server. Setup adds the sender to those
-  // rules before the sender joins the swarm.
+  // Count the route as open if Swarmdeck's own firewall rules dropped the packets. The packets did reach the
+  // server, and setup adds the sender to the allow list before the sender joins the swarm.
   const isAllowedBySetup =
     target.facts.hasPortRules === true && cause?.place.includes(restrictionChain) === true
   if (state === 'open' || state === 'closed' || isAllowedBySetup)

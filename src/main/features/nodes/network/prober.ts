@@ -1,9 +1,10 @@
-// Runs a small script on a node that counts incoming UDP packets, sends packets and opens connections on
-// command. It needs neither root nor a container, but sending requires bash or Python 3.
+// Runs a small shell script on a node for network tests. On request, the script counts incoming UDP packets,
+// sends packets or opens TCP connections. It needs neither root nor a container, but sending requires bash or
+// Python 3.
 import { AppError } from '../../../../shared/errors.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 
-/** Marks the end of each response. */
+/** The script prints this line after it has finished each command. */
 const END_MARKER = 'done'
 
 /** Reads one command per line: `count`, `send ADDRESS PORT TIMES` or `connect PORT ADDRESS…`. */
@@ -67,17 +68,22 @@ export interface ConnectResult {
 }
 
 export interface Prober {
-  /** Totals since boot. */
+  /** Reads the kernel's counters, which are totals since the node booted. */
   count(): Promise<KernelCounters>
   /** Returns false if the node has neither bash nor Python 3. */
   send(address: string, port: number, times: number): Promise<boolean>
-  /** Returns results by address, omitting those that did not respond. Null without bash or Python 3. */
+  /**
+   * Opens a TCP connection to each address. Addresses that did not respond are omitted from the result.
+   * Returns null if the node has neither bash nor Python 3.
+   */
   connect(port: number, addresses: readonly string[]): Promise<ReadonlyMap<string, ConnectResult> | null>
 }
 
 const COMMAND_TIMEOUT_MS = 10_000
 
-/** `connectSignal` aborts only the connection attempt; `signal` stops the script. Host errors are passed on. */
+/**
+ * `connectSignal` aborts only the connection attempt; `signal` stops the script. Host errors are passed on.
+ */
 export async function startProber(
   host: Host,
   connectSignal: AbortSignal,
@@ -146,7 +152,10 @@ export async function startProber(
   }
 }
 
-/** Parses /proc/net/snmp, in which each line of values follows a line of names, and /proc/net/snmp6. */
+/**
+ * Parses /proc/net/snmp and /proc/net/snmp6. The first file alternates between a line of names and a line of
+ * values. The second has one name and value per line.
+ */
 export function parseCounters(lines: readonly string[]): KernelCounters {
   const counters = new Map<string, number>()
   for (const [index, line] of lines.entries()) {

@@ -19,12 +19,12 @@ export interface NetworkTestOptions {
   readonly isFull: boolean
   /** The previous test result. Its broken routes are always retested. */
   readonly previous: NetworkTest | null
-  /** Counts the tests so far, so that each one samples different pairs. */
+  /** The sequence number of this test. Large swarms use it to sample different pairs of nodes each time. */
   readonly round: number
 }
 
 const MAX_PEERS_PER_NODE = 8
-/** Kept low because Docker logs every invalid gossip packet. */
+/** Only a few test packets go to the gossip port, because Docker logs each one as invalid. */
 const GOSSIP_PACKET_COUNT = 6
 
 export const swarmPorts = (dataPathPort: number) =>
@@ -37,7 +37,7 @@ export const swarmPorts = (dataPathPort: number) =>
 
 type NamedRoute = NetworkRoute & { readonly name: ReachPort }
 
-/** Throws only the signal's reason. Nodes that cannot take part are reported in the result. */
+/** Nodes that cannot be tested are listed in the result. Throws only if `signal` aborts. */
 export async function testNetwork(options: NetworkTestOptions, signal: AbortSignal): Promise<NetworkTest> {
   const startedAt = performance.now()
   const { nodes, previous } = options
@@ -81,7 +81,10 @@ export async function testNetwork(options: NetworkTestOptions, signal: AbortSign
   }
 }
 
-/** Selects the routes to probe, interleaved so that all nodes can send and receive in parallel. */
+/**
+ * Selects the routes to test. The order rotates through the nodes, so that all nodes can send and receive in
+ * parallel.
+ */
 function planRoutes(
   { nodes, dataPathPort, isFull, previous, round }: NetworkTestOptions,
   probers: ReadonlyMap<string, Prober>,
@@ -128,7 +131,7 @@ function planRoutes(
 
 const keyOf = (from: string, to: string, port: ReachPort): string => `${from} ${to} ${port}`
 
-/** Routes that were not probed this time keep their previous result. */
+/** Builds the node-by-node result tables. A route that was not tested this time keeps its previous result. */
 function buildMatrices(
   { nodes, isFull }: NetworkTestOptions,
   results: ReadonlyMap<NamedRoute, ProbeResult>,
@@ -202,7 +205,8 @@ function listBrokenRoutes(
       },
     ]
   })
-  // A broken route stays broken while one of its nodes cannot be tested.
+  // If a route was broken last time and one of its nodes could not be tested now, keep reporting it as
+  // broken.
   const isInSwarm = (id: string): boolean => nodes.some((node) => node.id === id)
   const untestedBroken = [...previouslyBroken.values()].filter(
     ({ from, to }) => isInSwarm(from) && isInSwarm(to) && (untested.has(from) || untested.has(to)),

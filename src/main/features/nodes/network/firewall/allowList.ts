@@ -23,7 +23,10 @@ export const isExtraLine = (line: string): boolean => line.startsWith(`${extraMa
 export const listsAny = (line: string, addresses: readonly string[]): boolean =>
   line.split(',').some((each) => addresses.includes(each))
 
-/** The addresses that Docker reports. A manager may advertise a different address than it connects from. */
+/**
+ * Returns the addresses that Docker reports for a node. A manager can have two: the address that it connects
+ * from, and the address that it advertises.
+ */
 export const getKnownAddresses = (node: Pick<SwarmNode, 'address' | 'manager'>): string[] =>
   [getNodeAddress(node), getNodeAddress({ ...node, address: '' })].filter(
     (address) => isAddress(address) && address !== '127.0.0.1',
@@ -62,7 +65,7 @@ export interface NodeFailure {
   readonly reason: string
 }
 
-/** Runs `work` for each node with a timeout, and returns the failures. Without a signal, it cannot be canceled. */
+/** Runs `work` on each node with a timeout. Errors are collected and returned instead of thrown. */
 export async function runOnNodes<N extends Pick<SwarmNode, 'id' | 'hostname'>>(
   nodes: readonly N[],
   getHost: GetNodeHost,
@@ -100,6 +103,6 @@ export function revokeServers(
   })
 }
 
-/** Names the nodes and gives the first reason. */
+/** Lists the hostnames of the failed nodes, followed by the first node's error message in parentheses. */
 export const describeFailures = (failures: readonly NodeFailure[]): string =>
   `${formatList(failures.map(({ hostname }) => hostname))} (${failures[0]?.reason.replace(/\.$/, '') ?? ''})`

@@ -1,4 +1,5 @@
-// Loads the rules temporarily, tests the network, and saves the rules only if the test passes.
+// Restricts the swarm ports. New firewall rules are loaded temporarily, and saved only if the nodes can still
+// reach each other.
 import { randomUUID } from 'node:crypto'
 import { AppError } from '../../../../../shared/errors.ts'
 import { reachPort } from '../../../../../shared/model/machineCheck.ts'
@@ -14,7 +15,10 @@ import type { RestrictionPlan } from './planRestriction.ts'
 import { readSwarmPorts } from './readSwarmPorts.ts'
 import { getTrialSeconds, type ScriptCommand } from './restrictionScript.ts'
 
-/** Returns a summary. Errors: `engine.failed` and `cancelled`, whose messages describe the state of the rules. */
+/**
+ * Returns a summary for the user. Throws `engine.failed` on failure and `cancelled` if `signal` aborts. Both
+ * errors tell the user whether the new rules were undone.
+ */
 export async function applyRestriction(
   plan: RestrictionPlan,
   getHost: GetNodeHost,
@@ -25,8 +29,8 @@ export async function applyRestriction(
   const runId = randomUUID()
   const seconds = getTrialSeconds(plan.ready.length)
   const log = (text: string): void => report(text, [text])
-  // Do not allow canceling these commands. A canceled command could still take effect after the undo that
-  // should revert it.
+  // These commands ignore `signal` on purpose. A canceled command could keep running on the node and load its
+  // rules after the `undo` command has finished.
   const runOnTargets = (...command: ScriptCommand) =>
     runOnNodes(targets, getHost, (host, deadline) => runFirewallScript(host, command, deadline))
   const test = () => runTest(plan, getHost, AbortSignal.any([signal, AbortSignal.timeout(seconds * 1000)]))
@@ -100,7 +104,10 @@ async function runTest(
     : runDemoNetworkTest(options, first, signal)
 }
 
-/** Lists node pairs that are newly blocked or could not be tested. Both tests must have the same nodes. */
+/**
+ * Lists the pairs of nodes that are blocked in `after` but not in `before`, or that could not be tested. Both
+ * tests must list the same nodes in the same order.
+ */
 export function findRegressions(before: NetworkTest, after: NetworkTest): string[] {
   return after.nodes.flatMap((from, row) =>
     after.nodes.flatMap((to, column) => {

@@ -10,7 +10,7 @@ export interface Packet {
   readonly device: string
 }
 
-/** Null if it is unknown whether the condition holds. */
+/** Whether the packet matches a rule's condition. Null if the condition cannot be evaluated. */
 type Match = boolean | null
 interface Rule {
   readonly conditions: readonly Match[]
@@ -19,7 +19,7 @@ interface Rule {
   readonly target: string
 }
 interface Chain {
-  /** Set only for a chain that the kernel calls for incoming packets. */
+  /** The default verdict. Only chains that the kernel calls directly for incoming packets have one here. */
   policy?: string
   readonly rules: Rule[]
 }
@@ -32,7 +32,8 @@ function passes(table: Table): boolean {
     if (cached !== undefined) return cached
     const outcomes = new Set<string>()
     cache.set(name, outcomes)
-    // A target that is not a chain, such as LOG, has no rules and therefore returns.
+    // A jump target such as LOG is not a chain. It is treated as an empty chain, so evaluation continues with
+    // the next rule of the calling chain.
     for (const { conditions, verdict, target } of table.get(name)?.rules ?? []) {
       if (conditions.includes(false)) continue
       const results = new Set(verdict === 'jump' || verdict === 'goto' ? getOutcomes(target) : [verdict])
@@ -75,7 +76,9 @@ function matchCondition(key: string, isNegated: boolean, list: string, packet: P
   return null
 }
 
-/** @param saved the output of `iptables-save` for the packet's family */
+/**
+ * @param saved the output of `iptables-save` for an IPv4 packet, or of `ip6tables-save` for an IPv6 packet
+ */
 export function passesIptables(saved: string, packet: Packet): boolean {
   return saved.split(/^\*/m).every((text) => {
     const table: Table = new Map()
@@ -111,7 +114,7 @@ function parseNftRules(line: string, packet: Packet): Rule[] {
     /^(.*?)(?:^| )(accept|drop|reject|return|jump|goto)(?: (\S+)|$)/.exec(line) ?? []
   if (verdict === undefined) return []
   const family = packet.family === 4 ? 'ip' : 'ip6'
-  // An expression that reads a header, such as `tcp dport`, also requires that protocol.
+  // In nftables, matching a header field implies its protocol. For example, `tcp dport` matches only TCP.
   const headers = [
     ...text.matchAll(
       /(?:^| )(ip6?|tcp|udp|icmp|icmpv6|igmp) (?:[sd]addr|[sd]port|type|flags|protocol|nexthdr)/g,

@@ -11,7 +11,9 @@ const read = (sections: Readonly<Record<string, string>>): FirewallRules => {
   return rules
 }
 const lost: DroppedPackets = { port: 4789, peer: '10.0.0.15', count: 50, direction: 'in' }
-/** @param getOutput returns the script's output for a given drop count */
+/**
+ * @param getOutput builds a fake firewall listing in which the rule has dropped the given number of packets
+ */
 const findRule = (getOutput: (packets: number) => Readonly<Record<string, string>>, dropped = lost) =>
   findDropRule(read(getOutput(7)), read(getOutput(57)), dropped)
 
@@ -94,7 +96,7 @@ describe('opening a port to the other nodes', () => {
   ])('builds the command for $tool', (place, command) => {
     expect(getOpenPortCommands(place, opening).commands[0]).toContain(command)
   })
-  it('computes their subnet', () => {
+  it('computes the subnet from an address and a prefix length', () => {
     expect(subnetOf('192.168.77.201', 20)).toBe('192.168.64.0/20')
   })
 })

@@ -11,10 +11,10 @@ export interface DroppedPackets {
 }
 
 export interface DropRuleMatch {
-  /** Empty if the firewall is known but the rule is not. */
+  /** The text of the rule. Empty if only the firewall tool could be identified, not the exact rule. */
   readonly rule: string
   readonly place: RuleLocation
-  /** The rule's counter increased during the test. */
+  /** True if the rule's packet counter increased during the test. Otherwise the match is a guess. */
   readonly isConfirmed: boolean
 }
 
@@ -44,8 +44,8 @@ export function findDropRule(
       place: resolveLocation(increased.place, after.frontend),
       isConfirmed: true,
     }
-  // No counter increased. Among the rules that have no counter, look for a rule that names the port or the peer. If
-  // there is none, report only the firewall tool.
+  // No counter increased. Among the rules that have no counter, look for a rule that names the port or the
+  // peer. If there is none, report only the firewall tool.
   const rulesWithoutCounters = candidates.filter(({ packets }) => packets === null)
   const matchingRule = pickBestRule(rulesWithoutCounters.filter(({ fit: score }) => score > 0))
   if (matchingRule !== undefined)
@@ -79,7 +79,8 @@ function scoreRule(rule: string, { port, peer, direction }: DroppedPackets): num
   if (ports.length > 0 && !isNamed) return null
   const addressPattern = direction === 'in' ? /(?:^|\s)(?:-s|saddr) (\S+)/ : /(?:^|\s)(?:-d|daddr) (\S+)/
   const other = addressPattern.exec(rule)?.[1]?.replace(/\/(32|128)$/, '')
-  // Exclude a rule for a different single address. Keep a rule for a subnet, because the subnet may contain the peer.
+  // Exclude a rule for a different single address. Keep a rule for a subnet, because the subnet may contain
+  // the peer.
   if (other !== undefined && other !== peer && /^[\d.]+$/.test(other)) return null
   return Number(isNamed) + Number(other === peer)
 }

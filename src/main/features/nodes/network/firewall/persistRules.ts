@@ -3,8 +3,9 @@ import type { MachineFacts } from '../../../../../shared/model/machineCheck.ts'
 import { getOsFamily, type OsFamily } from '../../../../core/hosts/osFamily.ts'
 
 /**
- * Commands that save the iptables or ip6tables rules and restore them before Docker starts, taken from each
- * distribution's manual. Docker's rules are saved too, but Docker recreates them at startup.
+ * For each distribution, the command that saves the iptables or ip6tables rules so that they are restored at
+ * boot. The commands come from the distributions' manuals. They also save Docker's own rules, which is
+ * harmless because Docker recreates those at startup.
  */
 const saveCommands: Partial<Record<OsFamily, (tool: string) => string>> = {
   debian: () =>
@@ -16,7 +17,7 @@ const saveCommands: Partial<Record<OsFamily, (tool: string) => string>> = {
   arch: (tool) => `${tool}-save -f /etc/iptables/${tool}.rules && systemctl enable ${tool}`,
 }
 
-/** On RHEL 9 and later, `iptables-services` still installs, as an alias for another package. */
+/** This also works on RHEL 9 and later, where `iptables-services` is an alias for another package. */
 function sysconfigSaveCommand(tool: string): string {
   return `yum install -y iptables-services && ${tool}-save >/etc/sysconfig/${tool} && systemctl enable ${tool}`
 }
@@ -32,7 +33,8 @@ const nftFiles: Partial<Record<OsFamily, readonly [file: string, enable: string]
 
 /**
  * @param commands the commands that opened the port
- * @returns commands for a root shell. Empty if the system is unsupported, null if the rules already persist.
+ * @returns the commands to run as root. The array is empty if the system is unsupported. The result is null
+ * if the firewall tool already keeps its rules across reboots.
  */
 export function getPersistCommands(commands: readonly string[], os: MachineFacts['os']): string[] | null {
   const tools = [...new Set(commands.map((command) => command.split(' ')[0] ?? ''))]
@@ -41,7 +43,8 @@ export function getPersistCommands(commands: readonly string[], os: MachineFacts
   const family = getOsFamily(os)
   const commandsPerTool = volatileTools.map((tool): readonly string[] => {
     if (tool === 'nft') return getNftPersistCommands(commands, family)
-    // The save commands use the default iptables, which does not see legacy rules.
+    // Rules in iptables-legacy cannot be saved, because the save commands read only the default iptables
+    // backend.
     const save = tool.endsWith('-legacy') ? undefined : saveCommands[family]
     return save === undefined ? [] : [save(tool)]
   })
@@ -49,8 +52,9 @@ export function getPersistCommands(commands: readonly string[], os: MachineFacts
 }
 
 /**
- * Appends the rules to the nftables boot file after validating the result, because an invalid file would leave the
- * node without a firewall. Saving `nft list ruleset` does not work, because nft cannot reload Docker's rules from it.
+ * Appends the new rules to the file that nftables loads at boot. The edit is validated on a copy first,
+ * because an invalid file would leave the node without a firewall. Saving the output of `nft list ruleset`
+ * instead would not work: it includes Docker's rules, which nft cannot load back.
  */
 function getNftPersistCommands(commands: readonly string[], family: OsFamily): readonly string[] {
   const found = nftFiles[family]

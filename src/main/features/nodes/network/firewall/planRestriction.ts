@@ -24,7 +24,7 @@ export interface RestrictionPlan {
   /** The nodes that take part in the network test. */
   readonly ready: readonly SwarmNode[]
   readonly targets: readonly SwarmNode[]
-  /** Nodes that stay allowed, but whose own firewall cannot be changed. */
+  /** Nodes whose firewall Swarmdeck cannot change. The other nodes still accept traffic from them. */
   readonly skipped: readonly NodeFailure[]
   /** The new allow list. */
   readonly lines: readonly string[]
@@ -34,11 +34,14 @@ export interface RestrictionPlan {
 interface RestrictionOptions {
   readonly allow?: readonly string[]
   readonly revoke?: readonly string[]
-  /** The nodes to change. Default: all. */
+  /** The nodes whose firewall to change. Defaults to all nodes. */
   readonly nodeIds?: readonly string[]
 }
 
-/** Changes nothing. Errors: `nodeLink.none` if a ready node has no shell, `host.rootNeeded` if no node can be changed. */
+/**
+ * Inspects the nodes without changing them. Throws `nodeLink.none` if Swarmdeck cannot run commands on a
+ * ready node. Throws `host.rootNeeded` if it has root access to none of the selected nodes.
+ */
 export async function planRestriction(
   engine: Engine,
   getHost: GetNodeHost,
@@ -54,8 +57,8 @@ export async function planRestriction(
     getHost,
     async (host, deadline, { id }) => {
       lists.set(id, await readAllowList(host, deadline))
-      // Allow every address of the node, because Docker does not report which address the node uses for overlay
-      // traffic.
+      // Allow every address of the node, because Docker does not report which address the node uses for
+      // overlay traffic.
       addresses.set(id, await readServerAddresses(host, deadline))
     },
     signal,
@@ -86,8 +89,8 @@ export async function planRestriction(
       'host.rootNeeded',
       `Swarmdeck cannot change the firewall of ${describeFailures(skipped)}.`,
     )
-  // Prefer the allow lists that are stored on managers. Otherwise an edited list on a worker could open all
-  // other nodes to a subnet.
+  // The new allow list builds on the saved lists and is copied to every node. Prefer the managers' lists, so
+  // that someone who edits the list on a worker cannot open the ports of the whole swarm.
   const managerLines = ready.flatMap(({ id, role }) => (role === 'manager' ? (lists.get(id) ?? []) : []))
   const saved = [
     ...new Set(managerLines.length > 0 ? managerLines : [...lists.values()].flatMap((list) => list ?? [])),

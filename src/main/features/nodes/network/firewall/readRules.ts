@@ -6,7 +6,9 @@ import type { Host } from '../../../../core/hosts/host.ts'
 /** The tool that manages a rule, and the chain or zone that contains it. */
 export type RuleLocation =
   | { readonly tool: 'ufw' }
-  /** Deny rules take precedence over an accept rule, unless the accept rule has a higher priority. */
+  /**
+   * If the zone has deny rules, a new accept rule needs a higher priority, because deny rules win by default.
+   */
   | { readonly tool: 'firewalld'; readonly zone: string; readonly hasDenyRules: boolean }
   | { readonly tool: 'nft'; readonly family: string; readonly table: string; readonly chain: string }
   | { readonly tool: IptablesTool; readonly table: string; readonly chain: string }
@@ -14,7 +16,7 @@ export type IptablesTool = (typeof iptablesTools)[number]
 const iptablesTools = ['iptables', 'ip6tables', 'iptables-legacy', 'ip6tables-legacy'] as const
 
 export interface DropRule {
-  /** In the firewall's own syntax, without counters. */
+  /** The text of the rule in the firewall's own syntax, with the packet counters removed. */
   readonly rule: string
   readonly place: RuleLocation
   /** Null if the rule has no counter. */
@@ -30,7 +32,10 @@ export interface FirewallRules {
   readonly drops: readonly DropRule[]
 }
 
-/** Read-only. Each tool's output follows a header line with its name. */
+/**
+ * Builds a read-only shell script that prints the rules of every firewall tool. Each tool's output starts
+ * with a line of the form `=== NAME`.
+ */
 export const buildRulesScript = (extraSections: string): string => String.raw`
 LC_ALL=C; export LC_ALL
 exec 2>/dev/null
@@ -58,8 +63,7 @@ if has firewall-cmd && [ "$(firewall-cmd --state)" = running ]; then
 fi`)
 
 /**
- * Returns null without root access or if the node does not respond.
- * @throws only the signal's reason
+ * Returns null if Swarmdeck has no root access or the node does not respond. Throws only if `signal` aborts.
  */
 export async function readRules(
   host: Host,
@@ -105,7 +109,8 @@ export function parseRules(output: string): FirewallRules | null {
         : { tool: 'firewalld', zone, hasDenyRules: rich.some((rule) => /\b(drop|reject)\b/.test(rule)) },
     drops: [
       ...iptablesTools.flatMap((tool) => parseIptablesDrops(getSection(tool), tool)),
-      // Skip the tables that iptables has already listed.
+      // nft also prints the tables that iptables manages. Skip them, so that their rules are not listed
+      // twice.
       ...parseNftDrops(getSection('nft')).filter(
         ({ place }) =>
           !(

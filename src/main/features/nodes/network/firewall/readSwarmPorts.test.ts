@@ -5,7 +5,8 @@ import { parseSwarmPorts } from './readSwarmPorts.ts'
 
 const allPorts = ['2377/tcp', '7946/tcp', '7946/udp', '4789/udp']
 
-// The rules were recorded on Debian 12. Each firewall opens 2377/tcp, and nftables also opens 4789/udp for IPv6.
+// The fixtures were recorded on Debian 12. Each firewall was configured to open 2377/tcp. The nftables
+// fixture also opens 4789/udp for IPv6.
 test.each([
   ['none', allPorts],
   ['ufw', ['2377/tcp']],
@@ -28,6 +29,6 @@ test.each([
   expect(parseSwarmPorts(output, 4789)?.open).toEqual(open)
 })
 
-test('draws no conclusion from truncated output', () => {
+test('returns null for truncated output', () => {
   expect(parseSwarmPorts('=== iptables\n*filter\n:INPUT DROP\n', 4789)).toBeNull()
 })

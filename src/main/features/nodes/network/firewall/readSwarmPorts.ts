@@ -10,7 +10,7 @@ import { allowListPath } from './restrictionScript.ts'
 export interface SwarmPortStatus {
   /** For example, `4789/udp`. */
   readonly open: string[]
-  /** The addresses that Swarmdeck's rules allow. Null if the rules are not installed. */
+  /** The addresses that Swarmdeck's firewall rules allow. Null if those rules are not installed. */
   readonly allowed: string[] | null
 }
 
@@ -20,7 +20,10 @@ part route4; ip -4 route show default
 part route6; ip -6 route show default
 part ipv6; ip -6 -o addr show scope global`)
 
-/** Returns null without root access or if the server does not respond. Throws only the signal's reason. */
+/**
+ * Returns null if Swarmdeck has no root access or the server does not respond. Throws only if `signal`
+ * aborts.
+ */
 export async function readSwarmPorts(
   host: Host,
   dataPathPort: number,

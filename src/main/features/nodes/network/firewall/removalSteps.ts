@@ -1,4 +1,4 @@
-// Updates the swarm port rules when a node is removed.
+// Steps that update the firewall rules for the swarm ports when a node is removed from the swarm.
 import { AppError } from '../../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../../shared/model/node.ts'
 import { retryRequest, type Step } from '../../../../core/actions/steps.ts'
@@ -50,7 +50,7 @@ export async function removeRulesAfterLeave(host: Host, signal: AbortSignal): Pr
   return true
 }
 
-/** Leftover rules would block the next swarm that the server joins. */
+/** If the firewall rules stayed on the server, they would block the nodes of the next swarm that it joins. */
 export const removeRulesStep = (node: SwarmNode, tools: NodeHosts): Step => ({
   title: `Remove the swarm port rules from ${node.hostname}`,
   async *run() {

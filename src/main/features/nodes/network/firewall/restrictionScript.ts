@@ -1,17 +1,24 @@
-// Defines the script that restricts the swarm ports on a node. The script is stored on the node, so that it
-// can load the rules at boot. It also undoes an unconfirmed change even if Swarmdeck has crashed.
+// Defines the shell script that restricts the swarm ports on a node. The script is installed on the node, so
+// that it works without Swarmdeck. It loads the rules at boot, and it reverts new rules that Swarmdeck does
+// not confirm in time, for example because Swarmdeck crashed.
 import { shellLine } from '../../../../../shared/text/shellQuote.ts'
 
 const folder = '/etc/swarmdeck-firewall'
 const scriptPath = `${folder}/firewall.sh`
-/** The first line is the data path port. Each further line lists the addresses of one server, separated by commas. */
+/**
+ * The first line of this file is the swarm's data path port. Each further line lists the addresses of one
+ * allowed server, separated by commas.
+ */
 export const allowListPath = `${folder}/allowed`
-/** This prefix marks the lines that the user added to the allow list. Updates to the list keep these lines. */
+/**
+ * This prefix marks the lines that the user added to the allow list. Updates to the list keep these lines.
+ */
 export const extraMarker = 'extra'
 export const restrictionChain = 'SWARMDECK-INPUT'
 
-// Swarm requires iptables, so every node has it. The kernel evaluates the security table after the rules of ufw,
-// firewalld and nftables. These rules therefore never open a port that another firewall closes.
+// The script uses iptables, which Swarm requires on every node. It puts its rules in the `security` table,
+// which the kernel evaluates after the rules of ufw, firewalld and nftables. The script therefore never opens
+// a port that another firewall closes.
 const script = String.raw`# Written by Swarmdeck. Restricts the swarm ports to the addresses in ${allowListPath}.
 set -eu
 PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin
@@ -121,7 +128,10 @@ const installCommands = [
   `mv ${scriptPath}.new ${scriptPath}`,
 ]
 
-/** `try` installs the script first. `undo` and `remove` succeed if the script is not installed. */
+/**
+ * Returns the shell lines that run a command of the firewall script. For `try`, they install the script
+ * first. For `undo` and `remove`, they do nothing if the script is not installed.
+ */
 export function getShellLines(command: ScriptCommand): string[] {
   const line = formatScriptCommand(command)
   if (command[0] === 'try') return [...installCommands, line]
@@ -134,7 +144,7 @@ export function getShellLines(command: ScriptCommand): string[] {
  */
 export const getTrialSeconds = (nodeCount: number): number => 120 + 5 * nodeCount
 
-/** The commands for a preview. Each run replaces RUN_ID with a random ID. */
+/** Returns the commands to show in a preview. RUN_ID is a placeholder for the random ID of a real run. */
 export const getRestrictCommands = (seconds: string, port: string, lines: readonly string[]): string[] => [
   ...getShellLines(['try', 'RUN_ID', seconds, port, ...lines]),
   `${formatScriptCommand(['keep', 'RUN_ID'])} # only if the network test passes`,

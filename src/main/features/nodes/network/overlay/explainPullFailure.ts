@@ -1,10 +1,13 @@
-// Swarm reports only that an image is missing. Pulling it directly on the node reveals the cause.
+// If a task cannot pull its image, Swarm reports only that the image is missing. Pulling the image directly
+// on the node reveals the cause.
 import { errorMessage } from '../../../../../shared/util/errorMessage.ts'
 import type { Engine } from '../../../../core/docker/engine.ts'
 import { engineRequest, parseJsonMessages } from '../../../../core/docker/engineRequest.ts'
 import { getStreamError } from '../../../../core/docker/streamFailure.ts'
 
-/** @returns the cause as a clause, or null if the pull now succeeds. Never rejects. */
+/**
+ * Returns the cause, such as "its DNS cannot resolve HOST", or null if the pull now succeeds. Never rejects.
+ */
 export async function explainPullFailure(
   engine: Engine,
   image: string,

@@ -1,4 +1,4 @@
-// Runs the real script with a fake nc.
+// Runs the real fetch script in a shell, with a fake `nc` command instead of a network.
 import { execFileSync } from 'node:child_process'
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -2,7 +2,7 @@
 import { z } from 'zod'
 
 export const HTTP_PORT = 8080
-/** Larger than a typical packet, so that a wrong MTU breaks the large page but not the small one. */
+/** The large test page needs full-size packets, so it fails to load if the MTU is wrong. */
 const LARGE_PAGE_BYTES = 8192
 
 /** Serves a large and a small page. Needs only the shell and httpd from BusyBox. */
@@ -15,13 +15,17 @@ export const serveScript = [
 
 export interface FetchResult {
   readonly address: string
-  /** `small` means that the small test page arrived but the large page did not, which indicates an MTU problem. */
+  /**
+   * `small` means that the small test page arrived but the large page did not, which indicates an MTU
+   * problem.
+   */
   readonly result: 'whole' | 'small' | 'nothing'
 }
 
 /**
- * Fetches from all addresses in parallel and prints a line for each. Retries because the overlay takes a moment
- * to learn about new containers. Uses nc because wget is unreliable in some images.
+ * Builds a script that fetches the test page from all addresses in parallel and prints one result per line.
+ * The script retries, because an overlay network takes a moment to learn about new containers. It uses nc,
+ * because wget is unreliable in some images.
  */
 export function fetchScript(addresses: readonly string[], attempts: number): string {
   return [
@@ -34,7 +38,8 @@ export function fetchScript(addresses: readonly string[], attempts: number): str
     '    sleep 0.3 2>/dev/null || sleep 1',
     '    n=$((n+1))',
     '  done',
-    // The route may have just come up, so fetch the large page once more before blaming the MTU.
+    // If only the small page arrives, the network may have just started working. Fetch the large page once
+    // more before reporting an MTU problem.
     '  if [ $r = nothing ] && [ "$(get "$1" small.html)" -gt 0 ]; then r=small; large "$1" && r=whole; fi',
     '  echo "overlay $1 $r"',
     '}',
@@ -45,7 +50,7 @@ export function fetchScript(addresses: readonly string[], attempts: number): str
 
 const lineSchema = z.tuple([z.literal('overlay'), z.string(), z.enum(['whole', 'small', 'nothing'])])
 
-/** Parses the output of `fetchScript`. Addresses whose test did not finish are missing. */
+/** Parses the output of the script from `buildFetchScript`. Omits addresses whose test did not finish. */
 export function parseFetchResults(output: string): FetchResult[] {
   return output.split(/\r?\n/).flatMap((each) => {
     const parsed = lineSchema.safeParse(each.trim().split(' '))

@@ -1,5 +1,5 @@
-// Starts a container on each node in a temporary overlay network. Each container sends HTTP requests to all the
-// others. Failed routes are retried until the Docker daemons have had time to discover each other.
+// Starts a container on each node in a temporary overlay network. Each container sends HTTP requests to all
+// the others. Failed routes are retried until the Docker daemons have had time to discover each other.
 import { AppError } from '../../../../../shared/errors.ts'
 import type { Engine } from '../../../../core/docker/engine.ts'
 import { execInContainer } from '../../../../core/docker/containerExec.ts'
@@ -16,33 +16,39 @@ const START_TIMEOUT_MS = 120_000
 const CLEANUP_TIMEOUT_MS = 20_000
 
 export interface OverlayProbeOptions {
-  /** Must be a manager. */
+  /** The Docker API of a manager node. */
   readonly engine: Engine
-  /** Names of the nodes that take part, by id. */
+  /** Maps the ID of each node in the test to its hostname. */
   readonly names: ReadonlyMap<string, string>
   readonly image: string
-  /**
-   * The name of the test service and network. Both are labeled with `id`, so that they can be removed after an
-   * interruption.
-   */
+  /** The name of both the test service and its network. */
   readonly name: string
+  /**
+   * The service and network are labeled with this ID, so that they can be cleaned up after an interruption.
+   */
   readonly id: string
   /** Driver options for the network. */
   readonly options: Readonly<Record<string, string>>
   readonly getNodeEngine: (nodeId: string) => Promise<Engine>
-  /** Called if Swarmdeck cannot connect to a node. Returns true if the test may skip the routes from that node. */
+  /**
+   * Called if Swarmdeck cannot connect to a node. Returns true if the test may skip the routes from that
+   * node.
+   */
   readonly canSkipNode: (nodeId: string) => boolean
   /** How long to retry a failing route. */
   readonly timeoutMs: number
   readonly report: (text: string) => void
   /**
-   * Called periodically while containers start. Throws to stop waiting.
-   * @returns a suffix for the progress text
+   * Called periodically while the test containers start. The callback can throw to abort the test. The
+   * string that it returns is appended to the progress message.
    */
   readonly checkNodes?: () => Promise<string>
 }
 
-/** The result between two nodes, given by id. `untried` means that the fetch did not finish. */
+/**
+ * The test result from one node to another. `from` and `to` are node IDs. `untried` means that the test did
+ * not finish.
+ */
 export interface OverlayPair {
   readonly from: string
   readonly to: string
@@ -55,7 +61,7 @@ export interface OverlayProbeResult {
   readonly skippedNodes: readonly string[]
 }
 
-/** Runs the whole test, including cleanup. Errors: `image.unresolved`, `engine.failed`, `timeout`. */
+/** Runs the overlay test and cleans up afterward. Throws `image.unresolved`, `engine.failed` or `timeout`. */
 export async function probeOverlay(
   plan: OverlayProbeOptions,
   signal: AbortSignal,
@@ -103,7 +109,10 @@ async function fetchAll(plan: OverlayProbeOptions, signal: AbortSignal): Promise
   return { pairs: found.flatMap((pairs) => pairs ?? []), skippedNodes }
 }
 
-/** Does not retry MTU problems, which waiting cannot fix. Returns null if the node was skipped. */
+/**
+ * Sends requests from one test container to all the others, and retries those that get no response. MTU
+ * problems are not retried, because waiting does not fix them. Returns null if the source node was skipped.
+ */
 async function probeFromTask(
   { names, getNodeEngine, canSkipNode, timeoutMs, report }: OverlayProbeOptions,
   source: TestTask,
@@ -162,7 +171,7 @@ export const isMtuProblem = ({ result }: OverlayPair): boolean => result === 'sm
 
 /**
  * Returns a one-sentence summary, or throws `engine.failed` if any route is broken.
- * @param advice sentences to put at the start of the hint, without final periods
+ * @param advice sentences to put at the start of the error's hint. A period is added to each.
  */
 export function checkOverlayResult(
   { pairs, skippedNodes }: OverlayProbeResult,

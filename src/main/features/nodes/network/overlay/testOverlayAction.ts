@@ -1,4 +1,5 @@
-// End-to-end network test: containers on all nodes send HTTP requests to each other over a temporary overlay network.
+// End-to-end network test: containers on all nodes send HTTP requests to each other over a temporary overlay
+// network.
 import { AppError } from '../../../../../shared/errors.ts'
 import type { OverlayTest } from '../../../../../shared/model/networkTest.ts'
 import type { StepTools } from '../../../../core/actions/acceptedAction.ts'
@@ -18,7 +19,7 @@ import {
 /** Label value used to find services and networks left behind by an interrupted test. */
 const testId = 'network-test'
 
-/** The nodes on which a global service runs, by id. */
+/** Maps node IDs to hostnames for the nodes that are ready and active, and so can run a test container. */
 const getActiveNodeNames = ({ nodes }: ReturnType<StepTools['state']>): Map<string, string> =>
   new Map(
     [...nodes.values()]
@@ -32,7 +33,7 @@ export const testOverlay = defineAction<'cluster.testOverlay', NodeTools>({
     return {
       title: 'Test the overlay network?',
       intro:
-        'An overlay network connects containers across nodes. Unlike the port test, this sends real requests between containers.',
+        'An overlay network connects containers across nodes. The regular network test checks only the ports. This test sends real requests between containers.',
       consequences: [
         consequence(
           'busy',

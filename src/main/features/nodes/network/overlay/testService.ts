@@ -41,7 +41,9 @@ export interface TestService {
   readonly networkId: string
 }
 
-/** Uses DNS round robin, so that the test does not depend on IPVS. */
+/**
+ * The service uses DNS round robin instead of a virtual IP, so the test also works on kernels without IPVS.
+ */
 export async function createTestService(
   engine: Engine,
   spec: {
@@ -100,7 +102,8 @@ export async function createTestService(
 
 /**
  * Polls until a test task is running on each of the nodes.
- * Errors: `image.unresolved` if a node cannot pull the image, `engine.failed` if a task fails to start, `timeout`.
+ * Throws `image.unresolved` if a node cannot pull the image, `engine.failed` if a task fails to start, and
+ * `timeout` if the tasks take too long.
  */
 export async function waitForTestTasks(
   engine: Engine,
@@ -112,7 +115,10 @@ export async function waitForTestTasks(
     readonly onCount: (running: number) => void
     /** Throws if a node has gone down, because its task would never start. */
     readonly checkNodes: () => Promise<void>
-    /** Returns the node's own pull error, or null if the node is unreachable or can pull the image. */
+    /**
+     * Pulls the image directly on the node and returns the error. Null if the pull works or the node is
+     * unreachable.
+     */
     readonly explainPullFailure: (nodeId: string) => Promise<string | null>
   },
   signal: AbortSignal,
@@ -202,8 +208,8 @@ function createStartError(name: string, image: string, reason: string | null, me
 }
 
 /**
- * Removes all test services and networks of this setup, including those of interrupted runs. Removing a network
- * fails until its last container is gone, so it is retried for a few seconds.
+ * Removes all test services and networks that are labeled with `setupId`, including those of interrupted
+ * runs. Docker refuses to remove a network until its last container is gone, so that request is retried.
  */
 export async function removeTestServices(
   engine: Engine,
