@@ -17,7 +17,7 @@ const membership = (manager: boolean, state: SwarmMembership['state'] = 'active'
   managers: [],
 })
 
-it('accepts a manager immediately, and a worker only after its role has settled', () => {
+it('accepts a manager immediately, and a worker only after its role has stopped changing', () => {
   vi.useFakeTimers()
   const isBack = createRejoinCheck()
   expect(isBack(membership(false))).toBe(false)

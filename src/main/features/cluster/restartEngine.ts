@@ -1,5 +1,5 @@
-// Restarts Docker on a node that responds but has dropped out of its swarm. The restart runs detached, so it
-// survives a lost connection. Standalone containers are restarted too.
+// Restarts Docker on a node that responds but has dropped out of its swarm. The restart runs as a detached
+// job on the node, so it continues if the connection is lost. Standalone containers are restarted too.
 import { AppError } from '../../../shared/errors.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { OfflineJob } from './raftState/offlineJob.ts'
@@ -13,8 +13,8 @@ import { dockerRootDir } from './restartChecks.ts'
 import type { PreviewBody } from '../../core/actions/defineAction.ts'
 
 /**
- * Throws `engine.conflict` if the node is active or locked, `engine.failed` if its init system is unknown,
- * `host.*` or `ssh.*`.
+ * Throws `engine.conflict` unless the node's swarm state is `error` or `pending`, and `engine.failed` if the
+ * node's init system is unknown. `host.*` and `ssh.*` errors are passed on.
  */
 export async function checkRestartable(host: Host, name: string, signal: AbortSignal): Promise<RaftMachine> {
   const engine = await host.engine(signal)
@@ -33,7 +33,7 @@ export async function checkRestartable(host: Host, name: string, signal: AbortSi
   return machine
 }
 
-/** Throws the errors of `checkRestartable`. */
+/** Throws the same errors as `checkRestartable`. */
 export async function restartPreview(host: Host, name: string, signal: AbortSignal): Promise<PreviewBody> {
   await checkRestartable(host, name, signal)
   return {
@@ -57,7 +57,7 @@ export async function restartPreview(host: Host, name: string, signal: AbortSign
 
 export interface StartStep {
   readonly step: Step
-  /** Describes Docker's state if the operation ends early. */
+  /** Returns the message about Docker's state that is shown if the operation fails or is stopped. */
   readonly describeState: () => string
 }
 
@@ -74,7 +74,7 @@ export function createRestartStep(
   return { step, describeState: () => job.pendingMessage ?? `Docker is running on ${name}` }
 }
 
-/** Throws `docker.notRunning` and the errors of `requireDockerService`. */
+/** Throws `docker.notRunning` if Docker does not start. Errors from `requireDockerService` are passed on. */
 export async function* restart(
   job: OfflineJob,
   machine: RaftMachine,

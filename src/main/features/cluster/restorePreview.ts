@@ -21,7 +21,7 @@ import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import { resolveBackupKey, type RestoreAction } from './restoreSwarm.ts'
 import type { ClusterTools } from './clusterTools.ts'
 
-/** Throws the same errors as the action and its first step. */
+/** Throws if the restore could not start, for example because the backup or its unlock key is missing. */
 export async function restorePreview(
   engine: Engine,
   action: RestoreAction,
@@ -30,8 +30,8 @@ export async function restorePreview(
 ): Promise<PreviewBody> {
   const backup = await tools.backups.get(action.backup)
   const key = resolveBackupKey(backup, action.key, tools)
-  const standing = await readMembership(engine, signal)
-  const { name } = standing
+  const membership = await readMembership(engine, signal)
+  const { name } = membership
   const shell = await (await tools.connectedHost(signal)).shell(signal)
   const machine = await inspectRaftNode(shell, await dockerRootDir(engine, signal), signal)
   requireDockerService(machine, name)
@@ -41,15 +41,15 @@ export async function restorePreview(
       field: 'advertiseAddr',
     })
   }
-  const runningSwarmSource = await findRunningSwarm({ backup, standing, advertise }, engine, tools, signal)
+  const runningSwarmSource = await findRunningSwarm({ backup, membership, advertise }, engine, tools, signal)
   return {
     title: `Restore ${backup.connectionName} on ${name}?`,
-    intro: `${name} becomes the only manager of that swarm, as it was on ${formatUtcTime(backup.at)}.`,
+    intro: `${name} becomes the only manager of the backed-up swarm, as it was on ${formatUtcTime(backup.at)}.`,
     consequences: [
       ...(runningSwarmSource === null
         ? [dataLossConsequence]
         : testRestoreConsequences(name, runningSwarmSource)),
-      currentStateConsequence(standing, machine, backup),
+      currentStateConsequence(membership, machine, backup),
       ...(runningSwarmSource === null ? otherNodeConsequences(advertise, backup) : []),
       ...(await expiryConsequences(backup, tools, signal)),
       consequence(
@@ -82,7 +82,7 @@ const dataLossConsequence = consequence(
 const testRestoreConsequences = (name: string, reportedBy: string): Consequence[] => [
   consequence(
     'bad',
-    `That swarm is still running: ${reportedBy} reports a leader. ${name} gets a test copy of it.`,
+    `The backed-up swarm is still running: ${reportedBy} reports a leader. ${name} gets a test copy of it.`,
     `Its services also start on ${name} and use the same shares, databases and registries. Isolate ${name} from those systems first.`,
   ),
   consequence(
@@ -121,7 +121,7 @@ function otherNodeConsequences(advertise: string, backup: Backup): Consequence[]
       consequence(
         'warn',
         'The other nodes reconnect as workers.',
-        `This node keeps the address that they know, ${advertise}. Managers that are still running lose all changes since the backup and must be promoted again.`,
+        `This node keeps the address ${advertise}, so the other nodes can still find it. Managers that are still running lose all changes since the backup and must be promoted again.`,
       ),
     ]
   }
@@ -140,7 +140,10 @@ function otherNodeConsequences(advertise: string, backup: Backup): Consequence[]
   ]
 }
 
-/** Checks the backup's certificate expiry by this computer's clock, not the node's. Throws `backup.damaged`. */
+/**
+ * Warns if the node certificate in the backup has expired according to this computer's clock, which may
+ * differ from the node's clock. Throws `backup.damaged` if the backup cannot be read.
+ */
 async function expiryConsequences(
   { id }: Backup,
   { backups }: Pick<ClusterTools, 'backups'>,
@@ -167,7 +170,7 @@ const autolockConsequence = ({ key }: RestoreAction, name: string): Consequence 
     key === undefined
       ? 'The backup is decrypted with the saved unlock key.'
       : 'The backup is decrypted with the unlock key.',
-    `The node key is stored unencrypted on ${name} until it becomes the leader and Swarm encrypts the key again.`,
+    `The node key is stored unencrypted on ${name} until the node becomes the leader. Swarm then encrypts the key again.`,
   )
 
 function versionConsequences({ engineVersion }: Engine, backup: Backup, name: string): Consequence[] {

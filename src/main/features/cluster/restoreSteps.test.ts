@@ -70,7 +70,8 @@ function respond(script: string): string {
   if (script.includes('mktemp')) return '/var/lib/docker/swarmdeck-abcdef\n'
   if (script.includes('detach guard')) {
     requests.push('begin a job')
-    // The restore job has a trial period, but the rollback job does not.
+    // The first job is the restore, which waits in the `trying` phase until it is committed. The second job is
+    // the rollback, which skips that phase.
     status = requests.filter((each) => each === 'begin a job').length === 1 ? 'trying' : 'started'
   }
   if (script.endsWith(commitScript)) {
@@ -90,7 +91,7 @@ function respond(script: string): string {
   return script.includes('cat "$dir/new/swarm/certificates') ? nodeKey : ''
 }
 
-/** @param stopAt the title of the step during which to stop */
+/** @param stopAt The operation is stopped while the step with this title is running. */
 async function runSteps(
   stopAt?: string,
 ): Promise<{ readonly last: StepStatus; readonly log: string; readonly error: unknown }> {
@@ -126,7 +127,7 @@ async function runSteps(
   return { last, log, error }
 }
 
-it('starts Docker outside the swarm and commits just before forcing a new cluster', async () => {
+it('starts Docker outside the swarm and commits the job just before forcing a new cluster', async () => {
   const { last } = await runSteps()
   expect(last).toMatchObject({ state: 'converged', detail: expect.stringContaining('as its leader') })
   expect(requests).toEqual(['start it in no swarm', 'begin a job', 'keep it', 'force a new cluster'])
@@ -195,7 +196,7 @@ describe('while the backed-up swarm is still running', () => {
     expect(log).not.toContain('docker swarm join')
   })
 
-  it('changes nothing on one of its managers', async () => {
+  it('changes nothing if the target node is a manager of the running swarm', async () => {
     managedAt('10.0.0.11')
     const { error } = await runSteps()
     expect(error).toMatchObject({ message: expect.stringContaining('still running: prod reports a leader') })

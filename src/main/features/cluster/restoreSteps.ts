@@ -30,9 +30,9 @@ import type { ClusterTools } from './clusterTools.ts'
 export interface RestoreContext {
   readonly backup: Backup
   /** The node's swarm membership before the restore. */
-  readonly standing: SwarmMembership
+  readonly membership: SwarmMembership
   readonly key: string | null
-  /** Chosen automatically if undefined. */
+  /** The address that the node advertises to other nodes. If undefined, it is chosen automatically. */
   readonly advertise: string | undefined
 }
 
@@ -40,7 +40,10 @@ interface CheckResult {
   readonly machine: RaftMachine
   readonly service: EngineService
   readonly advertise: string
-  /** The name of a connection on which the backed-up swarm is still running. If not null, this is a test restore. */
+  /**
+   * The name of a connection through which the backed-up swarm was found to be still running, or null. If the
+   * swarm is still running, the restore only creates a test copy of it.
+   */
   readonly runningSwarmSource: string | null
 }
 
@@ -49,7 +52,7 @@ const SPARE_BYTES = 32 * 1024 * 1024
 const START_TIMEOUT_MS = 3 * 60_000
 
 export function restoreSteps(
-  { backup, standing, key, advertise: requested }: RestoreContext,
+  { backup, membership, key, advertise: requested }: RestoreContext,
   tools: Pick<
     ClusterTools,
     | 'connection'
@@ -62,7 +65,7 @@ export function restoreSteps(
   >,
 ): { readonly steps: readonly Step[]; readonly closing: StepsSummary; readonly leftovers: () => string[] } {
   const { connectedHost, backups } = tools
-  const { name } = standing
+  const { name } = membership
   const shell = async (signal: AbortSignal): Promise<Shell> => (await connectedHost(signal)).shell(signal)
   const engine = async (signal: AbortSignal) => (await connectedHost(signal)).engine(signal)
   const job = new OfflineJob(name, shell)
@@ -94,7 +97,7 @@ export function restoreSteps(
         })
       }
       yield { detail: 'Checking whether the original swarm is still running' }
-      const target = { backup, standing, advertise }
+      const target = { backup, membership, advertise }
       const runningSwarmSource = await findRunningSwarm(target, await engine(signal), tools, signal)
       checkResult = { machine, service, advertise, runningSwarmSource }
       return {
@@ -147,8 +150,8 @@ export function restoreSteps(
   const force: Step = {
     title: onlyManagerTitle(name),
     async *run(_, signal) {
-      // Commit the job first, which disables its automatic rollback. The node may become the leader at any moment.
-      // After that, it must not roll back even if Swarmdeck exits.
+      // Commit the job first, which disables its automatic rollback. The next call can make the node the leader,
+      // and a leader must not roll back, even if Swarmdeck exits.
       const committed = yield* job.commit(signal)
       if (committed.kind === 'running') {
         replaced = false
@@ -235,9 +238,10 @@ export function restoreSteps(
 }
 
 /**
- * A restored swarm uses the backup's unlock key, so that key replaces any saved one. If another connection points
- * to the same swarm, this may be a test restore, and the key is saved only as a fallback. Never throws, because
- * the restore has already succeeded.
+ * Saves the backup's unlock key as the swarm's current key, because the restored swarm uses that key. If
+ * another connection points to the same swarm, the original swarm may still need its current key, so the
+ * backup's key is saved only as a fallback. Does nothing if no key is saved for the backup. A failure to save
+ * is only logged, because the restore has already succeeded.
  */
 export async function* saveRestoredKey(
   backup: Pick<Backup, 'id' | 'swarmId'>,

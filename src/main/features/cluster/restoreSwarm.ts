@@ -25,7 +25,7 @@ export function resolveBackupKey(
   return key
 }
 
-/** Throws `backup.notFound`, `backup.damaged` or `input.invalid`. All other errors come from the steps. */
+/** Throws `backup.notFound`, `backup.damaged` or `input.invalid`. Later failures are reported by the steps. */
 export async function restore(
   engine: Engine,
   action: RestoreAction,
@@ -34,9 +34,9 @@ export async function restore(
 ): Promise<AcceptedAction> {
   const backup = await tools.backups.get(action.backup)
   const key = resolveBackupKey(backup, action.key, tools)
-  const standing = await readMembership(engine, signal)
+  const membership = await readMembership(engine, signal)
   const { steps, closing, leftovers } = restoreSteps(
-    { backup, standing, key, advertise: action.advertiseAddr },
+    { backup, membership, key, advertise: action.advertiseAddr },
     tools,
   )
   return {

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { createTestSwarm, preview, run, texts, updates } from '../../../testing/cluster/swarmActionFixture.ts'
 import { managerNode, startingSpec } from '../../../testing/engine/swarmObjects.ts'
 
-describe('rotating', () => {
+describe('rotating the CA', () => {
   it.each([
     ['worker', 'version=10&rotateWorkerToken=true'],
     ['manager', 'version=10&rotateManagerToken=true'],
@@ -17,7 +17,7 @@ describe('rotating', () => {
     expect(updates(swarm)[0]?.body).toEqual(startingSpec())
   })
 
-  it('the CA increments ForceRotate and tracks that rotation', async () => {
+  it('increments ForceRotate and tracks that rotation', async () => {
     const swarm = await createTestSwarm({
       spec: { ...startingSpec(), CAConfig: { NodeCertExpiry: 7776e12, ForceRotate: 2, New: 1 } },
     })
@@ -26,7 +26,7 @@ describe('rotating', () => {
     expect(accepted.follow).toEqual({ kind: 'caRotates', round: 3, issuerBefore: 'issuer' })
   })
 
-  it('the CA previews which nodes would block it', async () => {
+  it('previews which nodes would block the rotation', async () => {
     const swarm = await createTestSwarm({ nodes: [managerNode('node1'), managerNode('node2', false)] })
     expect(texts(await preview(swarm, { kind: 'swarm.rotateCa' }))).toEqual([
       '2 nodes get a certificate from a new root CA.',

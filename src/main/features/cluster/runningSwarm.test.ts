@@ -18,18 +18,18 @@ afterEach(async () => {
 
 interface Scenario {
   readonly advertise?: string
-  /** The swarm that the second connection points to. Null if it is disconnected. */
+  /** The swarm that the second connection points to. Null if that connection is disconnected. */
   readonly other?: FakeSwarmOptions | null
   /** Whether both connections point to the same daemon. */
   readonly same?: boolean
-  /** A manager known to this connection that reports a leader. */
+  /** The name of another manager that reports a leader when the current connection queries it. */
   readonly manager?: string
   readonly lastSwarm?: string
 }
 
 async function seenBy({ advertise = '10.0.0.14', other, same, manager, lastSwarm }: Scenario) {
   Object.assign(prod, other)
-  const standing = {
+  const membership = {
     ...(await readMembership(target.engine, signal)),
     engineId: same === true ? '' : 'spare',
   }
@@ -40,7 +40,7 @@ async function seenBy({ advertise = '10.0.0.14', other, same, manager, lastSwarm
     unlockKeys: { ...unlockKeys, lastSwarm: () => lastSwarm ?? null },
   })
   return findRunningSwarm(
-    { backup: { swarmId: 'swarm1' }, standing, advertise },
+    { backup: { swarmId: 'swarm1' }, membership, advertise },
     target.engine,
     tools,
     signal,

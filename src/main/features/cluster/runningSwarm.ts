@@ -15,16 +15,17 @@ const REQUEST_TIMEOUT_MS = 5000
 export interface RestoreTarget {
   readonly backup: Pick<Backup, 'swarmId'>
   /** The node's swarm membership before the restore. */
-  readonly standing: SwarmMembership
+  readonly membership: SwarmMembership
   readonly advertise: string
 }
 
 /**
- * Returns the name of another connection that reports a leader for the swarm, or null. Also checks this
- * connection's known managers. Throws `engine.conflict` if the running swarm counts this node as a manager.
+ * Returns the name of another connection on which the backed-up swarm has a leader, or null if there is none.
+ * Throws `engine.conflict` if the running swarm still counts the target node as a manager. To detect that
+ * case, the other managers known to the current connection are queried too.
  */
 export async function findRunningSwarm(
-  { backup: { swarmId }, standing, advertise }: RestoreTarget,
+  { backup: { swarmId }, membership, advertise }: RestoreTarget,
   engine: Engine,
   {
     connection,
@@ -37,22 +38,22 @@ export async function findRunningSwarm(
   const results = await Promise.all(
     otherConnections(swarmId).map(async (other) => ({
       name: other.name,
-      standing: other.engine === null ? null : await tryReadMembership(other.engine, signal),
+      membership: other.engine === null ? null : await tryReadMembership(other.engine, signal),
     })),
   )
   let reportedBy: string | null = null
-  for (const { name, standing: other } of results) {
-    const isOther = other !== null && other.engineId !== standing.engineId
+  for (const { name, membership: other } of results) {
+    const isOther = other !== null && other.engineId !== membership.engineId
     if (!isOther || other.swarmId !== swarmId || !isActiveManager(other)) continue
     if (other.managers.some(({ address }) => hostOf(address) === hostOf(advertise))) {
-      throw swarmRunningError(name, standing.name)
+      throw swarmRunningError(name, membership.name)
     }
     reportedBy = name
   }
   if (reportedBy !== null) return reportedBy
-  if ((standing.swarmId ?? unlockKeys.lastSwarm(connection.id)) !== swarmId) return null
+  if ((membership.swarmId ?? unlockKeys.lastSwarm(connection.id)) !== swarmId) return null
   const manager = await findManagerWithLeader(engine, signal)
-  if (manager !== null) throw swarmRunningError(manager, standing.name)
+  if (manager !== null) throw swarmRunningError(manager, membership.name)
   return null
 }
 

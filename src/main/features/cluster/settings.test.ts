@@ -61,7 +61,7 @@ describe('changing the settings', () => {
     expect(updates(swarm)).toHaveLength(1)
   })
 
-  it('rereads and reapplies after a version conflict', async () => {
+  it('rereads the settings and reapplies the change after a version conflict', async () => {
     const swarm = await createTestSwarm()
     let once = true
     swarm.intercept = ({ path }) => {
@@ -80,7 +80,7 @@ describe('changing the settings', () => {
     expect(updates(swarm).map(({ query }) => query.get('version'))).toEqual(['10', '11'])
   })
 
-  it('keeps the options of an existing external CA, and can be undone if Docker fills in the root', async () => {
+  it('keeps the options of an existing external CA, and can be undone if Docker adds the root certificate', async () => {
     const old = { Protocol: 'cfssl', URL: 'https://old.example/', CACert: 'PEM', Options: { a: 'b' } }
     const swarm = await createTestSwarm({
       spec: { ...startingSpec(), CAConfig: { NodeCertExpiry: 7776e12, ExternalCAs: [old] } },

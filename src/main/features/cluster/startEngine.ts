@@ -1,4 +1,4 @@
-// Starts or restarts Docker on a manager through its node connection, which works without quorum.
+// Starts or restarts Docker on a manager. This uses a direct connection to the node, so it needs no quorum.
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Host, Shell } from '../../core/hosts/host.ts'
@@ -21,10 +21,10 @@ export type StartEngineAction = ActionOf<'swarm.startEngine'>
 const RESPONSE_TIMEOUT_MS = 2 * 60_000
 const LOG_TIMEOUT_MS = 10_000
 const STARTUP_CHECK_DELAY_MS = 2000
-/** The actual directory does not matter here, because only the init system is needed. */
+/** `inspectRaftNode` requires a data directory. Any value works here, because only the init system is read. */
 const defaultRootDir = '/var/lib/docker'
 
-/** Throws `engine.failed` for an unknown init system, `host.*`, `nodeLink.*` or `ssh.*`. */
+/** Throws `engine.failed` if the init system is unknown. `host.*`, `nodeLink.*` and `ssh.*` are passed on. */
 async function detectService(shell: Shell, name: string, signal: AbortSignal): Promise<EngineService> {
   const { service } = await inspectRaftNode(shell, defaultRootDir, signal)
   if (service !== null) return service
@@ -33,7 +33,7 @@ async function detectService(shell: Shell, name: string, signal: AbortSignal): P
   })
 }
 
-/** Throws the errors of `detectService` and `checkRestartable`. */
+/** Errors from `detectService` and `checkRestartable` are passed on. */
 export async function startEnginePreview(
   { node, name, restart }: StartEngineAction,
   { nodeHost }: Pick<ActionTools, 'nodeHost'>,
@@ -161,7 +161,7 @@ function describeMembership({ state, manager, error }: SwarmMembership): string 
   return error === '' ? 'The node has rejoined the swarm' : 'The node is waiting for quorum'
 }
 
-/** Some init systems report success even if Docker exits immediately. */
+/** Checks for a running Docker process. Some init systems report success even if Docker exits immediately. */
 async function staysUp(shell: Shell, signal: AbortSignal): Promise<boolean> {
   for (let attempt = 0; attempt < 2; attempt += 1) {
     await pause(STARTUP_CHECK_DELAY_MS, signal)

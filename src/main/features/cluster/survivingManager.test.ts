@@ -91,7 +91,7 @@ describe('a node that has dropped out of its swarm', () => {
     `member yes\ncertificate ${pem.replaceAll('\n', '|')}\nclock ${Date.UTC(year) / 1000}\n`
   const engine = { state: 'error', manager: false, error: 'x509' } as const
 
-  it('can be forced if it is a manager with an expired certificate', async () => {
+  it('can force a new cluster if it is a manager with an expired certificate', async () => {
     expect((await survivor({ disk: diskIn(2028), engine })).outside).toBe(true)
   })
 

@@ -1,4 +1,5 @@
-// Checks whether a new cluster can be forced on a manager, and whether its node key must be decrypted first.
+// Checks whether `docker swarm init --force-new-cluster` can be run on a manager, and whether the manager's
+// node key must be decrypted first.
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -72,8 +73,8 @@ export async function readSurvivor(
   }
   const machine = await inspectDisk(engine, connectedHost, signal)
   if (state === 'error' && !manager && !machine.expired) throw notManagerError(name)
-  // An expired certificate does not affect a manager that keeps running. It does matter if Docker must restart
-  // so that the node key can be decrypted.
+  // A running manager keeps working with an expired certificate, but cannot rejoin once Docker restarts. With
+  // autolock on, a restart is unavoidable because the node key must be decrypted.
   const outside = machine.expired && (!manager || machine.locked)
   if (!machine.locked) return { standing, machine, key: null, outside }
   const swarmId = unlockKeys.lastSwarm(connection.id)
@@ -109,8 +110,9 @@ async function hasLeader(
 }
 
 /**
- * Reads the autolock status from disk, because the API cannot report it without a leader. Throws if the disk is
- * unreadable: forcing a new cluster with an encrypted key removes the node from the swarm and can erase its state.
+ * Reads the autolock status from disk, because the API cannot report it without a leader. Throws if the disk
+ * is unreadable, because guessing is unsafe. If the node key is encrypted, forcing a new cluster removes the
+ * node from the swarm and can erase its swarm state.
  */
 async function inspectDisk(
   engine: Engine,

@@ -14,7 +14,7 @@ const own = nodes.find((node) => node.ID === info.Swarm.NodeID)
 let fake: FakeEngine | undefined
 afterEach(() => fake?.close())
 
-/** Overrides GET responses by path. Undefined gives a 404. */
+/** Overrides GET responses by path. A path whose value is undefined responds with 404. */
 async function engineWith(responses: Readonly<Record<string, unknown>>) {
   fake = await fakeEngine(({ path }) => {
     const all: Record<string, unknown> = {
@@ -159,7 +159,7 @@ describe('the unlock key', () => {
   })
 })
 
-it('masks the middle of a token, and all of a malformed one', () => {
+it('masks the middle of a valid token, and the whole of a malformed token', () => {
   expect(maskToken('SWMTKN-1-3p9kaaaaaaaaaaaaa-bbbbbbbbbbbbx7q2')).toBe('SWMTKN-1-3p9k…x7q2')
   expect(maskToken('SWMTKN-2-1-3p9kaaaaaaaaa-bbbbbbbbbbx7q2')).toBe('SWMTKN-2-1-3p9k…x7q2')
   expect(maskToken('hunter2')).toBe('SWMTKN-…')

@@ -54,8 +54,8 @@ export async function joinTokenOf(engine: Engine, role: JoinRole, signal: AbortS
 
 /**
  * Returns the address that this manager advertises, or else the address of any known manager. This differs
- * from `docker swarm join-token`, which uses the address in the Raft state. That address is stale after a
- * restore on another server, and is then described in the result's `old` field.
+ * from `docker swarm join-token`, which uses the address in the Raft state. The Raft address is stale after a
+ * restore on another server. In that case, the result's `old` field describes the stale address.
  */
 async function readJoinAddress(
   engine: Engine,

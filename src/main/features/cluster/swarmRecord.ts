@@ -47,7 +47,7 @@ export function normalizeSwarmDetails(
   }
 }
 
-/** For example, `SWMTKN-1-3p9k…x7q2`. This is enough to tell tokens apart, and the prefix is not secret. */
+/** Returns a form such as `SWMTKN-1-3p9k…x7q2`, which is enough to tell tokens apart. The prefix is not secret. */
 export function maskToken(token: string): string {
   const match = /^(SWMTKN-(?:1|2-[01])-[a-z0-9]{4})[a-z0-9]*-[a-z0-9]*([a-z0-9]{4})$/.exec(token)
   if (match === null) return token === '' ? '' : 'SWMTKN-…'

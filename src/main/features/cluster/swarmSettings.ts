@@ -68,7 +68,7 @@ export function mergedSettings(current: SwarmSettings, { settings, from }: Setti
   }
 }
 
-/** Leaves every unchanged field untouched. */
+/** Returns a copy of the spec in which only the settings that differ are overwritten. */
 export function withSettings(spec: RawSwarmSpec, to: SwarmSettings): RawSwarmSpec {
   const current = settingsOf(spec)
   const differs = (key: keyof SwarmSettings): boolean => !isDeepStrictEqual(current[key], to[key])

@@ -135,7 +135,7 @@ describe('unlocking', () => {
     respond()
   })
 
-  it('waits for a busy daemon that appeared unlocked before it checked the key', async () => {
+  it('keeps waiting if a busy daemon appears unlocked but has not checked the key yet', async () => {
     const swarm = await locked()
     let checkKey: () => void = () => {}
     swarm.intercept = ({ path }) => {

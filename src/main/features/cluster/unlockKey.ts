@@ -9,13 +9,16 @@ import { parseRecord, text } from '../../core/docker/fieldSchemas.ts'
 
 const unlockKeyRecord = z.object({ UnlockKey: text })
 
-/** Returns an empty string if autolock is off. Throws `swarm.*`. */
+/** Returns an empty string if autolock is off. Throws `swarm.*` if the node is not a working manager. */
 export async function readUnlockKey(engine: Engine, signal: AbortSignal): Promise<string> {
   const raw = await requestJson(engine, { path: '/swarm/unlockkey', about: 'the unlock key' }, signal)
   return parseRecord(unlockKeyRecord, raw, 'the unlock key').UnlockKey
 }
 
-/** `persistent` means that the key survives a restart. Throws `engine.conflict` if autolock is off, or `swarm.*`. */
+/**
+ * In the result, `persistent` is true if the saved key survives a restart of Swarmdeck.
+ * Throws `engine.conflict` if autolock is off, and `swarm.*` if the node is not a working manager.
+ */
 export async function saveCurrentKey(
   engine: Engine,
   unlockKeys: Pick<UnlockKeys, 'save'>,

@@ -1,4 +1,7 @@
-/** Throws `engine.conflict` if the node is not locked, `swarm.none`, or `input.invalid` without a key. */
+/**
+ * Throws `engine.conflict` if the node is not locked, `swarm.none` if it is not in a swarm, and
+ * `input.invalid` if no key is given or saved.
+ */
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readMembership } from '../../core/docker/swarmMembership.ts'

@@ -106,7 +106,7 @@ async function findRetainedDatabase(
   return retained
 }
 
-/** Errors: `engine.notFound` if the app does not exist, `input.invalid` with the invalid field. */
+/** Throws `engine.notFound` if the app does not exist, and `input.invalid` if an option cannot be used. */
 async function planAdd(action: AddDatabase, context: ActionContext) {
   const { engine: manager, tools, signal } = context
   const { engine, name = defaultDatabaseName(action.app, engine), passwordAs = 'variable' } = action
@@ -177,8 +177,8 @@ async function planAdd(action: AddDatabase, context: ActionContext) {
     node,
     image,
     volume,
-    kept: retained,
-    unreached: connectionError,
+    retained,
+    connectionError,
     draft,
     newNetwork,
     commands,
@@ -187,17 +187,10 @@ async function planAdd(action: AddDatabase, context: ActionContext) {
 
 export const add = defineAction<'database.add'>({
   preview: async (action, context) => {
-    const {
-      name,
-      app,
-      record,
-      node,
-      image,
-      volume,
-      kept: retained,
-      unreached: connectionError,
-      commands,
-    } = await planAdd(action, context)
+    const { name, app, record, node, image, volume, retained, connectionError, commands } = await planAdd(
+      action,
+      context,
+    )
     const { title } = engines[action.engine]
     const freeBytes = getFreeDiskBytes(context.tools).get(node.id) ?? Infinity
     return {
@@ -231,7 +224,7 @@ export const add = defineAction<'database.add'>({
         consequence(
           'ok',
           `Only ${action.app} can reach the database, over the network ${name}.`,
-          `No port is published. Its ${retained === null ? 'generated ' : ''}password is stored in the secret ${passwordSecretName(name)}.`,
+          `No port is published. The ${retained === null ? 'generated ' : ''}password is stored in the secret ${passwordSecretName(name)}.`,
         ),
         ...describeAccess(app.Spec, name, record),
       ],
@@ -244,18 +237,10 @@ export const add = defineAction<'database.add'>({
   },
   run: async (action, context) => {
     const { tools, signal: requestSignal } = context
-    const {
-      name,
-      app,
-      record,
-      node,
-      image,
-      volume,
-      kept: retained,
-      draft,
-      newNetwork,
-      commands,
-    } = await planAdd(action, context)
+    const { name, app, record, node, image, volume, retained, draft, newNetwork, commands } = await planAdd(
+      action,
+      context,
+    )
     const credentials = await tools.logins(image)
     const resolved = await resolveImage(context.engine, image, credentials ?? undefined, requestSignal)
     if (resolved.missing !== undefined)
@@ -300,8 +285,8 @@ export const add = defineAction<'database.add'>({
         yield { detail: `Pulling ${withoutDigest(image)}`, log: warnings }
         const outcome = yield* waitUntilRunning(database, stepTools, signal)
         isRunning = outcome.state === 'done'
-        // While the database was removed, labels on its secret recorded where the data was kept. The new service now
-        // records that location, so clear the labels.
+        // When the earlier database was removed, the location of its data was recorded in labels on the secret.
+        // The new service now records that location, so clear the labels.
         if (isRunning && retained !== null)
           await labelObject(
             engine,

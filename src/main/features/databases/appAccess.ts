@@ -44,7 +44,7 @@ export const ignoreNotFound = <T>(request: Promise<T>): Promise<T | undefined> =
 export const networkIdOf = async (engine: Engine, database: string, signal: AbortSignal): Promise<string> =>
   normalizeNetwork(await inspectNetwork(engine, database, signal)).id
 
-/** Errors: `engine.notFound`, `engine.conflict` while the app has a canary. */
+/** Throws `engine.notFound` if the app does not exist, and `engine.conflict` while the app has a canary. */
 export async function findApp(app: string, { engine, tools, signal }: ActionContext): Promise<RawService> {
   const found = await ignoreNotFound(readService(engine, app, signal))
   if (found === undefined || !isApp(labelsOf(found.Spec)))
@@ -61,7 +61,7 @@ function pointsTo(spec: RawSpec, name: string, { prefix }: DatabaseRecord): bool
 
 /**
  * Removes the database's network, secret and variables from the app. Keeps variables that point to another host.
- * @param network the network ID, or undefined if it no longer exists
+ * @param network The ID of the database's network. If undefined, the app's networks are left unchanged.
  */
 export function withoutAccess(
   spec: RawSpec,
@@ -123,8 +123,9 @@ export const attachStep = ({ app, name, record, former, password }: AttachOption
     const { desired = 0, running = 0, crashLoop = null } = tools.state().services.get(app.ID) ?? {}
     if (desired === 0 || (running > 0 && crashLoop === null))
       return yield* updateAndWait({ id: app.ID, name: record.app }, { apply }, tools, signal)
-    // The app is already failing, perhaps because it needs a second database. Docker may therefore roll this
-    // update back. Apply the update twice, so that the previous spec also has this database attached.
+    // The app is already failing, perhaps because it needs a second database, so Docker may roll this update
+    // back. A rollback restores the previous spec. Applying the update twice attaches the database in that
+    // spec too.
     await changeService(engine, app.ID, { apply }, signal)
     await changeService(engine, app.ID, { apply }, signal)
     return {
@@ -161,7 +162,10 @@ export interface DetachPlan {
   readonly consequence: Consequence
 }
 
-/** Null if the app no longer exists or is not attached. Errors: `engine.conflict` while the app has a canary. */
+/**
+ * Returns null if the app no longer exists or the database is not attached to it.
+ * Throws `engine.conflict` while the app has a canary.
+ */
 export async function planAppDetach(
   { name, record }: FoundDatabase,
   context: ActionContext,

@@ -29,7 +29,10 @@ export const readPassword =
     return (await runInContainer(running, `cat ${passwordFile(database.name)}`, failure, signal)).trimEnd()
   }
 
-/** Errors: `engine.notFound`, `engine.conflict` if another app uses the database, `input.invalid`. */
+/**
+ * Throws `engine.notFound` if the database or app does not exist, `engine.conflict` if another app uses the
+ * database, and `input.invalid` if the app already has variables with the same names.
+ */
 async function planAttach(action: ActionOf<'database.attach'>, context: ActionContext) {
   const found = await findDatabase(action.service, context)
   const { name, service, record: currentRecord } = found
@@ -102,7 +105,7 @@ export const attach = defineAction<'database.attach'>({
   },
 })
 
-/** Errors: `engine.notFound`, `engine.conflict` if the database is not attached. */
+/** Throws `engine.notFound` if the database does not exist, and `engine.conflict` if it is not attached. */
 async function planDetach(service: string, context: ActionContext) {
   const found = await findDatabase(service, context)
   const change = await planAppDetach(found, context)

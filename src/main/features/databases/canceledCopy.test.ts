@@ -16,7 +16,7 @@ async function cancelDuringCreate() {
   return { engine: fake.engine, requests: fake.requests, signal: cancel.signal }
 }
 
-it('removes a temporary server that was being created during the cancel', async () => {
+it('removes a temporary server if the copy is canceled while the server is being created', async () => {
   const { engine, requests, signal } = await cancelDuringCreate()
   const volume = { name: 'cache-8', folder: '/data' }
   const server = { kind: 'redis', image: 'redis:8', volume, env: [], args: [], user: null } as const
@@ -27,7 +27,7 @@ it('removes a temporary server that was being created during the cancel', async 
   expect(requests.at(-1)).toMatchObject({ method: 'DELETE', path: '/containers/server' })
 })
 
-it('reports a volume that was being created during the cancel as created', async () => {
+it('reports a volume as created if the copy is canceled while the volume is being created', async () => {
   const { engine, signal } = await cancelDuringCreate()
   expect(
     await createVolume(engine, { name: 'cache-8', driver: 'local', options: {}, labels: {} }, signal),

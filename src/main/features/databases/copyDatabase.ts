@@ -22,7 +22,7 @@ export const copyDatabase = (
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress, string> =>
   withTransferProgress(`Copying ${name}`, null, async (progress) => {
-    // Abort the dump at the end, because an unread dump would keep its locks.
+    // Always abort the dump when the copy ends. If the load fails, an unfinished dump would keep its database locks.
     const finished = new AbortController()
     const dumpSignal = AbortSignal.any([signal, finished.signal])
     const load = (data: AsyncIterable<Uint8Array>, bytes: number): Promise<string> =>

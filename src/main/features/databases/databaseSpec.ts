@@ -24,13 +24,16 @@ import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { serverConfigs } from './serverConfigs.ts'
 
 const SECOND_NS = 1e9
-/** PostgreSQL's parallel queries need more than the default 64 MiB of /dev/shm, and services do not support `shm_size`. */
+/**
+ * PostgreSQL's parallel queries need more than the default 64 MiB of /dev/shm. Swarm services do not support
+ * `shm_size`, so a larger tmpfs is mounted there instead.
+ */
 const SHARED_MEMORY = { type: 'tmpfs', target: '/dev/shm', sizeBytes: 256 * 2 ** 20 }
 
 export const layoutOf = (engine: DatabaseEngine, image: string) =>
   serverConfigs[engine].layout(majorOf(engine, image) ?? '')
 
-/** Pins the database to its node. This is needed even in a single-node swarm, because more nodes may join. */
+/** Keeps the database on the node with its volume. A single-node swarm needs this too, as more nodes may join. */
 const nodeConstraint = ({ id, hostname }: SwarmNode, nodes: readonly SwarmNode[]): string =>
   nodes.filter((each) => each.hostname === hostname).length === 1 && /^[\w.-]+$/.test(hostname)
     ? `node.hostname==${hostname}`
@@ -85,7 +88,7 @@ export function databaseDraft(
     },
     settings: [
       { field: 'secrets', to: [{ name: passwordSecretName(name), target: passwordSecretName(name) }] },
-      // A virtual IP drops connections after 15 idle minutes, which breaks connection pools.
+      // Use DNS round-robin. A virtual IP drops connections after 15 idle minutes, which breaks connection pools.
       { field: 'endpointMode', to: 'dnsrr' },
       { field: 'stopGraceNs', to: 60 * SECOND_NS },
     ],
@@ -109,7 +112,10 @@ export const withDatabase = (spec: RawSpec, record: DatabaseRecord): RawSpec => 
   Labels: { ...labelsOf(spec), ...databaseLabel(record) },
 })
 
-/** Mounts the volume at the image's data path and pins the service to the volume's node. The caller sets the image. */
+/**
+ * Mounts the volume at the image's data path and constrains the service to the volume's node. `image` only
+ * determines that path, so the caller must still set the image in the spec.
+ */
 export function withData(
   spec: RawSpec,
   { record, image, volume, node }: Omit<NewDatabase, 'name'>,

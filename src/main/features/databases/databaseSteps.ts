@@ -19,7 +19,7 @@ interface ServiceRef {
   readonly name: string
 }
 
-/** Errors: `engine.failed` if the service's tasks do not start. */
+/** Throws `engine.failed` if the service's tasks do not start or Docker rolls the update back. */
 export async function* waitUntilRunning(
   { id, name }: ServiceRef,
   tools: StepTools,
@@ -34,7 +34,7 @@ export async function* waitUntilRunning(
   })
 }
 
-/** @param change must be idempotent, because it may be applied twice */
+/** `change` must be idempotent, because a retried request can apply it twice. */
 export async function* updateAndWait(
   service: ServiceRef,
   change: SpecChange,

@@ -13,7 +13,7 @@ const app = 'store'
 const image = (name: string): string => `registry.lab:5000/${name}`
 const waitFor = <T>(check: () => T): Promise<T> => vi.waitFor(check, { timeout: 90_000, interval: 1000 })
 
-/** Selects the current task, because an old task may still be stopping. */
+/** Runs a command in the service's current task. Older tasks are skipped, because they may still be stopping. */
 function inTask(service: string, ...args: string[]): string {
   const format = ['--no-trunc', '-f', 'desired-state=running', '--format', '{{.Node}} {{.Name}}.{{.ID}}']
   const [, node, container] = /^node(\d) (\S+)/.exec(dockerOn(1, 'service', 'ps', ...format, service)) ?? []
@@ -156,7 +156,7 @@ describe.skipIf(!hasLab)('databases of an app, on the lab', { timeout: 600_000 }
         writes,
       )
       await waitFor(() => expect(sql('SELECT count(*) > 0 FROM writes')).toBe('t'))
-      // PostgreSQL 17 no longer has this column.
+      // PostgreSQL 17 no longer has this column, so the view makes loading the dump fail.
       sql('CREATE VIEW old AS SELECT checkpoints_timed FROM pg_stat_bgwriter')
       const failed = await lab.runToEnd(upgrade, 400_000)
       expect(failed.error?.message, formatOperation(failed)).toMatch(/checkpoints_timed.*PostgreSQL 15/)

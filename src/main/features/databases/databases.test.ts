@@ -1,4 +1,5 @@
-// Validation of database actions, through the whole application on the demo swarm. databases.lab.ts uses real databases.
+// Tests the validation of database actions through the whole application, on the demo swarm. For tests with
+// real databases, see databases.lab.ts.
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { databaseLabel } from '../../../shared/databases/databaseRecord.ts'
@@ -110,7 +111,7 @@ test('PostgreSQL 18 mounts its volume at the parent folder, and a rollback to th
   expect(() => assertSafeRollback(upgraded, spec)).toThrow(/data of another version/)
 })
 
-test('an image rule stays within the major version', () => {
+test('an automatic image update rule stays within the major version', () => {
   const mariadb = { ...spec, Labels: databaseLabel({ ...record, engine: 'mariadb' }) }
   expect([limitUpdateStep(spec, 'minor'), limitUpdateStep(mariadb, 'minor')]).toEqual(['minor', 'patch'])
 })

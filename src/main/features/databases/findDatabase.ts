@@ -1,4 +1,4 @@
-// Looks up the current state of a database: its record, its data and its container.
+// Looks up a database's settings (stored in a service label), its data volume and its running container.
 import {
   readDatabaseRecord,
   findPinnedNode,
@@ -29,7 +29,7 @@ export interface FoundDatabase {
   readonly state: ClusterState
 }
 
-/** Errors: `engine.notFound`, `input.invalid` if the service is not a managed database. */
+/** Throws `engine.notFound` if the service does not exist, and `input.invalid` if it is not a managed database. */
 export async function findDatabase(
   reference: string,
   { engine, tools, signal }: ActionContext,
@@ -54,11 +54,15 @@ export function getCurrentData({ service, spec, record, state }: FoundDatabase):
 }
 
 export const unknownLocationError = (name: string): AppError =>
-  new AppError('engine.conflict', `${name} does not keep its data in a volume on one known node.`, {
-    hint: 'Edit the service: mount its volume, and constrain it to the node that has that volume.',
-  })
+  new AppError(
+    'engine.conflict',
+    `Swarmdeck cannot determine which volume and node store the data of ${name}.`,
+    {
+      hint: 'Edit the service: mount its volume, and constrain it to the node that has that volume.',
+    },
+  )
 
-/** Errors: `engine.notFound`. */
+/** Throws `engine.notFound` if the node that stores the data has left the swarm. */
 export function findDataNode(
   { volume, node }: StoredData,
   { nodes }: Pick<ClusterState, 'nodes'>,
@@ -77,7 +81,7 @@ type NodeAccess = Pick<ActionTools, 'nodeHost'>
 export const engineOn = async (nodeId: string, tools: NodeAccess, signal: AbortSignal): Promise<Engine> =>
   (await tools.nodeHost(nodeId, signal)).engine(signal)
 
-/** Throws `engine.notFound` if the volume is missing, because Swarm would silently create an empty volume. */
+/** Throws `engine.notFound` if the volume is missing. Swarm would otherwise silently create an empty volume. */
 export async function assertVolumeExists(
   data: StoredData,
   node: SwarmNode,
@@ -104,7 +108,7 @@ export async function findFreeVolumeName(
   }
 }
 
-/** Queries Docker, because the cluster state can lag behind. */
+/** Queries Docker directly, because the cached cluster state can be out of date. */
 export const tasksOf = (engine: Engine, services: readonly string[], signal: AbortSignal): Promise<Task[]> =>
   services.length === 0
     ? Promise.resolve([])
@@ -123,7 +127,7 @@ export interface RunningContainer {
 
 type ServiceRef = Pick<Service, 'id' | 'name'>
 
-/** Errors: `engine.conflict` if the database is not running, node connection errors. */
+/** Throws `engine.conflict` if the database is not running. Errors from connecting to its node are passed on. */
 export async function findRunningContainer(
   manager: Engine,
   { id, name }: ServiceRef,
@@ -139,8 +143,8 @@ export async function findRunningContainer(
 }
 
 /**
- * Returns stdout. Errors: `host.commandFailed`.
- * @param failure the start of the error message
+ * Returns the script's stdout. Throws `host.commandFailed` if the script fails.
+ * @param failure The text that the error message starts with.
  */
 export async function runInContainer(
   { engine, container }: RunningContainer,

@@ -25,13 +25,13 @@ export async function nodeWarnings(
     const info = await requestJson(await engineOn(node.id, tools, signal), { path: '/info', about }, signal)
     kernel = parseRecord(infoRecord, info, about).KernelVersion
   } catch (error) {
-    // The preview already reports a node that is unreachable.
+    // Ignore an unreachable node here, because the caller already reports it.
     if (signal.aborted || !(error instanceof AppError)) throw error
   }
   return mongoWarnings(image, node, kernel)
 }
 
-/** @param kernel empty if it is unknown */
+/** @param kernel The node's Linux version, or an empty string if it is unknown. */
 export function mongoWarnings(
   image: string,
   { hostname, architecture }: Pick<SwarmNode, 'hostname' | 'architecture'>,
@@ -40,7 +40,8 @@ export function mongoWarnings(
   const major = parseInt(majorOf('mongodb', image) ?? '', 10)
   const version = /^\d+\.\d+(?:\.\d+)?/.exec(kernel)?.[0] ?? '0'
   const isIncompatible = major >= 8 && byName(version, '6.19') >= 0
-  // Linux 7.0.14 fixes a kernel incompatibility with MongoDB, but some MongoDB releases still refuse to start on it.
+  // MongoDB 8 is incompatible with Linux 6.19 to 7.0.13. Linux 7.0.14 fixes the problem, but some MongoDB
+  // releases still refuse to start on it.
   const isKnownToFail = byName(version, '7.0.14') < 0
   const fallback = engines.mongodb.tags.find((tag) => tag.startsWith('7.')) ?? '7.0'
   const cpuNotice = /^(?:arm|aarch)/.test(architecture)

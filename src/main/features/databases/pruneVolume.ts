@@ -1,4 +1,4 @@
-// Removes the volume that holds a database's data from another version.
+// Removes the volume of a database version that is not in use, such as the volume left by an upgrade.
 import { formatMajorVersion } from '../../../shared/databases/databaseEngines.ts'
 import { readDatabaseRecord } from '../../../shared/databases/databaseRecord.ts'
 import { consequence } from '../../core/actions/consequence.ts'

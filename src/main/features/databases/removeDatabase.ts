@@ -13,8 +13,8 @@ import { engineOn, findDatabase, findDataNode, getCurrentData, unknownLocationEr
 import { removeNetworkStep, removeSecretStep, removeServiceStep, removeVolumeStep } from './removalSteps.ts'
 
 /**
- * Throws `engine.notFound` if the database does not exist. If `withData` is true, missing data causes
- * `engine.conflict`, and connection errors can occur too.
+ * Throws `engine.notFound` if the database does not exist. If `withData` is true, also throws
+ * `engine.conflict` if the location of the data is unknown, or a connection error if its node is unreachable.
  */
 async function planRemoval({ service, withData }: ActionOf<'database.remove'>, context: ActionContext) {
   const found = await findDatabase(service, context)
@@ -25,7 +25,7 @@ async function planRemoval({ service, withData }: ActionOf<'database.remove'>, c
     ? all.map((each) => ({ volume: each.volume, node: findDataNode(each, found.state) }))
     : []
   for (const { node } of volumesToRemove) await engineOn(node.id, context.tools, context.signal)
-  return { ...found, data, all, going: volumesToRemove, detach: await planAppDetach(found, context) }
+  return { ...found, data, all, volumesToRemove, detach: await planAppDetach(found, context) }
 }
 
 export const remove = defineAction<'database.remove'>({
@@ -65,7 +65,7 @@ export const remove = defineAction<'database.remove'>({
     }
   },
   run: async (action, context) => {
-    const { name, service, record, data, going: volumesToRemove, detach } = await planRemoval(action, context)
+    const { name, service, record, data, volumesToRemove, detach } = await planRemoval(action, context)
     const { engine, app, prefix, passwordAs, others } = record
     const labelStep: Step = {
       title: `Record the data location on ${passwordSecretName(name)}`,

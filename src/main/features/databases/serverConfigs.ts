@@ -11,8 +11,8 @@ export interface ServerConfig {
   /** The volume's mount path, and the variables that point the server to it. */
   readonly layout: (major: string) => { readonly folder: string; readonly env?: Record<string, string> }
   /**
-   * The health check command. It connects over TCP, so it fails while the database is initializing. It passes even if
-   * the password is wrong.
+   * The health check command. It connects over TCP, which the server does not accept until the database is
+   * initialized. The check passes even if the password is wrong.
    */
   readonly check: (passwordPath: string) => string
   /** A command that runs in the upgraded server after the dump is loaded. Fails unless the app's credentials work. */
@@ -58,7 +58,8 @@ export const serverConfigs: Readonly<Record<DatabaseEngine, ServerConfig>> = {
   redis: {
     kind: 'redis',
     env: () => ({}),
-    // Redis cannot read its password from a file, so a shell passes it in. The image's entrypoint drops root privileges.
+    // Redis cannot read its password from a file, so a shell passes it as an argument. The command still goes
+    // through the image's entrypoint, which drops root privileges.
     args: (passwordPath) => [
       'sh',
       '-c',

@@ -38,12 +38,12 @@ async function planSwitch({ service, volume }: ActionOf<'database.switch'>, cont
       hint: 'Activate that node first.',
     })
   await assertVolumeExists(target, node, context.tools, context.signal, 'Restore a backup instead.')
-  return { ...found, wanted: target, present: current, node }
+  return { ...found, target, current, node }
 }
 
 export const switchVersion = defineAction<'database.switch'>({
   preview: async (action, context) => {
-    const { name, record, wanted: target, present: current } = await planSwitch(action, context)
+    const { name, record, target, current } = await planSwitch(action, context)
     const newVersion = formatMajorVersion(record.engine, target.image)
     return {
       title: `Switch ${name} to ${newVersion}?`,
@@ -68,15 +68,7 @@ export const switchVersion = defineAction<'database.switch'>({
   },
   run: async (action, context) => {
     const { engine, tools, signal } = context
-    const {
-      name,
-      service,
-      state,
-      record,
-      wanted: target,
-      present: current,
-      node,
-    } = await planSwitch(action, context)
+    const { name, service, state, record, target, current, node } = await planSwitch(action, context)
     const { image, volume } = target
     const withRegistryAuth = (await tools.logins(image)) !== null
     const chosen = await prepareImage(engine, { image, withRegistryAuth }, tools.logins, signal)

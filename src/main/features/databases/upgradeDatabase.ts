@@ -1,6 +1,6 @@
 // Upgrades a database to a new major version: stops its clients, dumps it and loads the dump into a new volume.
-// The old volume is kept. If the upgrade fails or is canceled before the new version accepts the app's
-// credentials, it is rolled back.
+// The old volume is kept. The upgrade is complete once the new version accepts the app's credentials. A
+// failure or cancellation before that point rolls the upgrade back.
 import { z } from 'zod'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { formatMajorVersion, majorOf, findUpgradeProblem } from '../../../shared/databases/databaseEngines.ts'
@@ -39,7 +39,10 @@ import { nodeWarnings } from './nodeRequirements.ts'
 import { removeVolumeStep } from './removalSteps.ts'
 import { serverConfigs } from './serverConfigs.ts'
 
-/** Errors: `input.invalid` for a bad image, `engine.conflict` if the database is down or a client cannot stop. */
+/**
+ * Throws `input.invalid` if the image is not a valid upgrade, and `engine.conflict` if the database is down or
+ * a service that uses it cannot be stopped.
+ */
 async function planUpgrade(
   { service: reference, image }: ActionOf<'database.raise'>,
   context: ActionContext,
@@ -63,8 +66,8 @@ async function planUpgrade(
     running.engine,
     `${name}-${majorOf(record.engine, image) ?? ''}`,
     signal,
-    // Also avoid the volume names of the database's other versions, because the name identifies a version. After
-    // a move, those volumes are still on the previous node.
+    // Each stored version is identified by its volume name, so these names must not be reused. Checking this
+    // node is not enough: if the database has moved, its older volumes are still on the previous node.
     record.others.map((each) => each.volume),
   )
   const [oldVersion, newVersion] = [
@@ -74,12 +77,12 @@ async function planUpgrade(
   return {
     ...found,
     database,
-    old: oldData,
+    oldData,
     node: findDataNode(oldData, state),
     volume,
-    stops: servicesToStop,
-    was: oldVersion,
-    will: newVersion,
+    servicesToStop,
+    oldVersion,
+    newVersion,
   }
 }
 
@@ -95,16 +98,10 @@ function settingsOf(spec: RawSpec): Pick<NewServer, 'env' | 'args' | 'user'> {
 
 export const upgrade = defineAction<'database.raise'>({
   preview: async (action, context) => {
-    const {
-      name,
-      record,
-      old: oldData,
-      node,
-      volume,
-      stops: servicesToStop,
-      was: oldVersion,
-      will: newVersion,
-    } = await planUpgrade(action, context)
+    const { name, record, oldData, node, volume, servicesToStop, oldVersion, newVersion } = await planUpgrade(
+      action,
+      context,
+    )
     const freeBytes = getFreeDiskBytes(context.tools).get(node.id)
     const clients = formatList(servicesToStop.map((each) => each.name))
     return {
@@ -117,7 +114,7 @@ export const upgrade = defineAction<'database.raise'>({
           : consequence(
               'bad',
               `${clients} ${servicesToStop.length === 1 ? 'is' : 'are'} stopped until the new version is running.`,
-              'The downtime lasts as long as the dump and the load. No writes are lost.',
+              'The downtime lasts until the data has been copied. No writes are lost.',
             ),
         consequence(
           'busy',
@@ -134,7 +131,7 @@ export const upgrade = defineAction<'database.raise'>({
         consequence(
           'ok',
           `${oldData.volume} is not changed.`,
-          `If the load or the login check fails, ${name} stays on ${oldVersion}.`,
+          `If copying the data or logging in to the new version fails, ${name} stays on ${oldVersion}.`,
         ),
       ],
       confirm: `Upgrade to ${newVersion}`,
@@ -146,18 +143,8 @@ export const upgrade = defineAction<'database.raise'>({
   run: async (action, context) => {
     const { tools } = context
     const plan = await planUpgrade(action, context, true)
-    const {
-      name,
-      database,
-      spec,
-      record,
-      old: oldData,
-      node,
-      volume,
-      stops: servicesToStop,
-      was: oldVersion,
-      will: newVersion,
-    } = plan
+    const { name, database, spec, record, oldData, node, volume, servicesToStop, oldVersion, newVersion } =
+      plan
     const withRegistryAuth = (await tools.logins(action.image)) !== null
     const preparedImage = await prepareImage(
       context.engine,
@@ -285,7 +272,7 @@ export const upgrade = defineAction<'database.raise'>({
       leftovers: () =>
         stage === 'switch'
           ? [
-              `${name} may run ${newVersion} on the unverified volume ${volume}, while its data is unchanged in ${oldData.volume}; to check it, run: docker service ps ${name}`,
+              `${name} may be running ${newVersion} on the unverified volume ${volume}. The original data is unchanged in ${oldData.volume}. To check the service, run: docker service ps ${name}`,
             ]
           : stage === 'volume'
             ? [`The new volume ${volume} may remain on ${node.hostname}`]

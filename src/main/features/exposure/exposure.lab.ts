@@ -1,4 +1,4 @@
-// Node checks and SSH key installation on real hosts.
+// Tests the security checks of nodes and the installation of SSH keys on real hosts.
 import { execFileSync } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
@@ -34,7 +34,7 @@ describe.skipIf(!hasLab)('exposure in the lab', () => {
     })
   })
 
-  it('installs a key once, keeps the other logins, and fails if the key does not work', async () => {
+  it('installs a key once, keeps other login methods working, and fails if the key does not work', async () => {
     const lab = await connectTestApp(
       () => sshTo(1, { user: 'ops', auth: { kind: 'password', password: 'swarm' } }),
       () => [1, 2, 3].map((node) => ({ host: addressOfNode(node), port: 22, key: hostKeyOfNode(node) })),
@@ -60,7 +60,7 @@ describe.skipIf(!hasLab)('exposure in the lab', () => {
     for (const node of [1, 2, 3]) restoreAfterTest(node, file)
     const before = shellOn(1, `truncate -s -1 ${file}; cat ${file}`)
     shellOn(2, `rm ${file}`)
-    // sshd ignores a file that everyone can write to.
+    // sshd ignores a world-writable authorized_keys file, so logging in with the key fails on node3.
     shellOn(3, `chmod 666 ${file}`)
     const action = {
       kind: 'cluster.installSshKey' as const,

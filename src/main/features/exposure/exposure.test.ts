@@ -54,7 +54,7 @@ test('reports a node that the port rules do not cover', () => {
   ).toMatchObject([{ kind: 'outdatedRules', subjects: ['10.0.0.1 10.0.2.3'] }])
 })
 
-test('a dismissed finding can be restored, returns if it grows, and is fixed by its action', async () => {
+test('a dismissed finding can be restored, reappears if it affects more resources, and is fixed by its action', async () => {
   const app = await testApp()
   const host = await startTestHost(app.handlers)
   onTestFinished(async () => {

@@ -1,4 +1,5 @@
-// Turns the cluster state and the node results into findings. Nodes with the same problem share one finding.
+// Builds security findings from the cluster state and the results of the node checks. Nodes with the same
+// problem share one finding.
 import { isIP } from 'node:net'
 import type { ExposureFinding } from '../../../shared/model/exposure.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -42,7 +43,7 @@ const NODE_RULES: readonly NodeRule[] = [
     title: (nodes, ports) => `Swarm ports are open to everyone on ${nodes}: ${ports}`,
     reason:
       'Overlay network traffic has no authentication, so anyone who can reach its port can send packets to your containers.',
-    fix: 'Allow only the other nodes. Swarmdeck cannot see your provider’s firewall; dismiss this finding if that firewall blocks the ports.',
+    fix: 'Restrict these ports to the other swarm nodes. Swarmdeck cannot see your provider’s firewall; dismiss this finding if that firewall blocks the ports.',
     action: restrictPorts('Restrict ports…'),
   },
   {

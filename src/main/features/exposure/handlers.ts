@@ -1,4 +1,4 @@
-// Builds the exposure review of a cluster and stores its dismissed findings.
+// Builds a cluster's exposure review (its list of security findings) and stores which findings were dismissed.
 import { z } from 'zod'
 import type { HandlerContext, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -17,7 +17,7 @@ export interface ExposureDeps {
 }
 
 const DEFAULT_DATA_PATH_PORT = 4789
-/** Larger swarms are checked only on request. */
+/** In a swarm with more nodes than this, the node checks run only when the user requests them. */
 const MAX_AUTOMATIC_NODES = 50
 const FIREWALL_ACTIONS = new Set<Operation['action']['kind']>([
   'cluster.restrictPorts',
@@ -25,7 +25,10 @@ const FIREWALL_ACTIONS = new Set<Operation['action']['kind']>([
   'node.openPort',
   'swarm.addMachines',
 ])
-/** The dismissed subjects, by finding ID. */
+/**
+ * Maps a finding ID to the resources (such as ports or networks) that the finding covered when it was
+ * dismissed. The finding reappears if it affects any other resource.
+ */
 const dismissals = z.record(z.string(), z.array(z.string()))
 
 const kinds = exposureFinding.shape.kind.options

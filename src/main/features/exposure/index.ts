@@ -1,4 +1,4 @@
-// The exposure review and the installation of SSH keys.
+// Reviews a cluster for security risks, such as open ports, and installs SSH keys on its nodes.
 import type { Core } from '../../core/core.ts'
 import { exposureHandlers, type ExposureDeps } from './handlers.ts'
 import { createSshKeyActions } from './installSshKey.ts'

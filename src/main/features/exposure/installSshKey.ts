@@ -31,15 +31,15 @@ if command -v restorecon >/dev/null; then restorecon -F .ssh "$file" || true; fi
 `
 
 /**
- * Derives the public key from the private key if possible. The `.pub` file next to it may belong to an older
- * key.
+ * Derives the public key from the private key if possible. The `.pub` file is only a fallback, because it may
+ * belong to an older key.
  */
 async function readKeyLine({ keyFile, passphrase }: InstallAction, homeDir: string): Promise<string> {
   const path = expandPath(keyFile, homeDir)
   const blob = await openPrivateKey(path, passphrase ?? null, 0).then(
     (key) => key.getPublicSSH(),
     async (error: unknown) => {
-      // An SSH agent may hold the private key.
+      // Fall back to the `.pub` file. Logging in can still work if an SSH agent holds the private key.
       const publicKey = passphrase === undefined ? await readPublicKey(path) : null
       if (publicKey === null) throw error
       return publicKey
@@ -49,7 +49,7 @@ async function readKeyLine({ keyFile, passphrase }: InstallAction, homeDir: stri
   return `${type} ${base64}\n`
 }
 
-/** Returns false if the key already works. */
+/** Returns true if the key was installed, or false if logging in with it already worked. */
 async function installKey(
   host: Host,
   action: InstallAction,
@@ -75,7 +75,7 @@ async function installKey(
     signal.throwIfAborted()
     throw new AppError(
       'host.commandFailed',
-      `The key is in ~/.ssh/authorized_keys of ${host.address}, but the login with it failed. ${errorMessage(cause)}`,
+      `The key is in ~/.ssh/authorized_keys of ${host.address}, but logging in with the key failed. ${errorMessage(cause)}`,
       {
         hint: 'Keep password login enabled. Check PubkeyAuthentication and AuthorizedKeysFile in sshd_config, and run: chmod go-w ~ ~/.ssh ~/.ssh/authorized_keys',
         cause,

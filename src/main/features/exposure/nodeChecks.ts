@@ -15,7 +15,7 @@ const FAILURE_MAX_AGE_MS = 60_000
 export interface NodeResult {
   readonly ports: SwarmPortStatus | null
   readonly access: RemoteAccess | null
-  /** The reason why the result is incomplete. */
+  /** Explains why the result is incomplete. Null if everything could be read. */
   readonly problem: string | null
 }
 
@@ -43,7 +43,7 @@ async function readNode(host: Host, dataPathPort: number, signal: AbortSignal): 
   }
 }
 
-/** The checks of one cluster's nodes. */
+/** Runs the security checks on one cluster's nodes and caches the results. */
 export class NodeChecks {
   readonly results = new Map<string, NodeResult & { readonly at: number }>()
   readonly running = new Map<string, Promise<void>>()
@@ -69,7 +69,7 @@ export class NodeChecks {
     return Date.now() - result.at > (hasFailed ? FAILURE_MAX_AGE_MS : RESULT_MAX_AGE_MS)
   }
 
-  /** Never rejects: a failure becomes the node's result. */
+  /** Never rejects. If the check fails, the error message is stored as the `problem` of the node's result. */
   check(nodeId: string): Promise<void> {
     const pending =
       this.running.get(nodeId) ??

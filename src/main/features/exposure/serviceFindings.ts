@@ -11,7 +11,7 @@ import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
 import type { Finding } from './findings.ts'
 
 const MAX_CONCURRENT_REQUESTS = 4
-/** Services are immutable, so each spec is read once per change. */
+/** A changed service is a new `Service` object, so this cache fetches the spec again only after a change. */
 const actionCache = new WeakMap<Service, Finding['action']>()
 
 export async function findInServices(
@@ -24,7 +24,7 @@ export async function findInServices(
   )
   await forEachConcurrent(found, MAX_CONCURRENT_REQUESTS, async ({ service, exposure }) => {
     if (exposure.kind !== 'databasePort' || actionCache.has(service)) return
-    // If the spec cannot be read, the finding is still reported, without its action.
+    // If the spec cannot be read, the open port is still reported, but without the action that unpublishes it.
     const action = await createUnpublishAction(service, engine, signal).catch(() => null)
     if (action !== null) actionCache.set(service, action)
   })

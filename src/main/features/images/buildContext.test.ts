@@ -52,7 +52,7 @@ describe('the archive', () => {
     expect(read('stat -c %a plain.txt; readlink link')).toBe(`640\n${'x'.repeat(120)}/ö\n`)
   })
 
-  it('is padded to a whole block, so that readers do not wait for more', async () => {
+  it('is padded to a whole block, so that a tar reader does not wait for more data', async () => {
     expect((await bytesOf(entries)).length % 512).toBe(0)
   })
 
@@ -139,7 +139,7 @@ describe('scanning a local folder', () => {
     expect(context).toMatchObject({ files: 4, ignored: 1, dockerfiles: ['Dockerfile', 'Dockerfile.dev'] })
   })
 
-  it('includes forced paths despite .dockerignore, but no other ignored paths', async () => {
+  it('includes the alwaysInclude paths despite .dockerignore, but no other ignored paths', async () => {
     const at = folder()
     for (const each of ['data/db', 'data/other', 'data2/x', 'html/a/b', 'node_modules/a']) {
       mkdirSync(join(at, each, '..'), { recursive: true })

@@ -17,7 +17,7 @@ import { memoryFile, type TarEntry } from '../../core/docker/tar.ts'
 /** File contents are read lazily, when they are sent. */
 export interface BuildContext extends Omit<HeldContext, 'id'> {
   readonly entries: readonly TarEntry[]
-  /** The folder of an app that is built together with its workspace. Ends with `/`. */
+  /** If the context is a whole monorepo workspace, the path of the app's folder within it. Ends with `/`. */
   readonly appPath?: string
 }
 
@@ -40,22 +40,22 @@ export interface FolderOptions {
   readonly alwaysInclude?: readonly string[]
   /** Folders inside `alwaysInclude` to which the ignore file still applies. */
   readonly except?: readonly string[]
-  /** Set if the folder is in a Git checkout. */
+  /** File modes and symbolic links as recorded by Git. Set only if the folder is in a Git checkout. */
   readonly index?: GitIndex
 }
 
 /**
  * Scans a local folder without reading file contents. Symbolic links are sent as links.
- * Errors: `input.invalid` if the folder is unreadable, is empty, or exceeds 50,000 files or 4 GiB.
+ * Throws `input.invalid` if the folder is unreadable, is empty, or exceeds 50,000 files or 4 GiB.
  */
 export async function contextFromFolder(
   folder: string,
   signal: AbortSignal,
-  { dockerfile, except = [], index = NO_GIT_INDEX, ...part }: FolderOptions = {},
+  { dockerfile, except = [], index = NO_GIT_INDEX, ...options }: FolderOptions = {},
 ): Promise<BuildContext> {
-  const own =
+  const dockerfilePaths =
     dockerfile === undefined ? [] : [normalizePath(dockerfile), ignoreFileOf(normalizePath(dockerfile))]
-  const included = [...own, ...(part.alwaysInclude ?? [])]
+  const included = [...dockerfilePaths, ...(options.alwaysInclude ?? [])]
   const textOf = (path: string): Promise<string | null> =>
     resolveLinks(join(folder, path), index).then((file) => (file === null ? null : readTextFile(file)))
   const ignoreText = (await ignoreTextFor(dockerfile, textOf)) ?? ''
@@ -133,11 +133,11 @@ export function withFile(context: BuildContext, file: StackFile): BuildContext {
  * `docker build`, `<Dockerfile>.dockerignore` is used instead of `.dockerignore` if it exists.
  */
 export async function applyIgnoreFile(context: BuildContext, dockerfile: string): Promise<BuildContext> {
-  const own = normalizePath(dockerfile)
-  const text = await ignoreTextFor(own, (path) => readContextFile(context, path))
+  const dockerfilePath = normalizePath(dockerfile)
+  const text = await ignoreTextFor(dockerfilePath, (path) => readContextFile(context, path))
   if (text === null) return context
   const ignores = readDockerignore(text)
-  const entries = context.entries.filter(({ path }) => path === own || !ignores(path))
+  const entries = context.entries.filter(({ path }) => path === dockerfilePath || !ignores(path))
   return createContext(entries, context.ignored + context.entries.length - entries.length)
 }
 
@@ -206,7 +206,7 @@ const canRead = (path: string, entry: Dirent): Promise<boolean> =>
     () => false,
   )
 
-/** Never ignores Dockerfiles, because the user has not chosen one yet. `applyIgnoreFile` filters them later. */
+/** Never ignores Dockerfiles, because the user may still choose any of them. `applyIgnoreFile` filters them later. */
 const createIgnoreFilter = (text: string): ((path: string) => boolean) => {
   const isExcluded = readDockerignore(text)
   return (path) => path !== '.dockerignore' && !/(^|\/)[^/]*Dockerfile[^/]*$/i.test(path) && isExcluded(path)
@@ -229,7 +229,7 @@ const tooLargeError = (what: string): AppError =>
     field: 'origin',
   })
 
-/** Returns a test for ignored paths. A path is also ignored if one of its parent folders matches. */
+/** Returns a function that checks whether a path is ignored, either directly or through a parent folder. */
 export function readDockerignore(text: string): (path: string) => boolean {
   const rules = dockerignore({ ignorecase: false }).add(text.replace(/^\uFEFF/, ''))
   return (path) => rules.ignores(path)

@@ -1,4 +1,4 @@
-// Builds images on the lab and pushes them to its registry.
+// Builds images on the test swarm and pushes them to its local registry.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { hasLab, labScript } from '../../../testing/lab/labMachines.ts'
 import { labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
@@ -36,7 +36,8 @@ describe.skipIf(!hasLab)('building an image, on the lab', () => {
     const digest = /sha256:[0-9a-f]{64}/.exec(done.detail)?.[0] ?? ''
     expect(done.detail).toContain(`${image}@${digest}`)
     expect(formatOperation(done)).toContain('[3/3] RUN')
-    // The log is not checked: BuildKit expands build arguments in step names, as it does for the Docker CLI.
+    // The build argument's value must not be recorded. The log is exempt, because BuildKit expands build
+    // arguments in step names, as it does for the Docker CLI.
     expect(JSON.stringify([done.action, done.commands, done.title])).not.toContain('it$1')
     expect(
       labScript(

@@ -61,9 +61,9 @@ export async function buildImage(
     title: `Push ${action.image}`,
     async *run(_, stepSignal) {
       try {
-        const login = await tools.logins(action.image)
+        const registryAuth = await tools.logins(action.image)
         digest = yield* streamOutput(async (log) =>
-          pushImage(await getBuildEngine(stepSignal), action.image, login, log, stepSignal),
+          pushImage(await getBuildEngine(stepSignal), action.image, registryAuth, log, stepSignal),
         )
       } catch (error) {
         if (stepSignal.aborted) return { state: 'stopped' }
@@ -101,7 +101,7 @@ export async function getNodeName(nodeId: string, tools: ActionTools, signal: Ab
   return node.hostname
 }
 
-const login = z
+const credentialsSchema = z
   .object({ username: z.string(), password: z.string(), identitytoken: z.string() })
   .partial()
   .transform(({ username = '', password = '', identitytoken }) =>
@@ -113,10 +113,10 @@ async function collectCredentials(
   images: readonly string[],
   logins: ActionTools['logins'],
 ): Promise<BuildOptions['logins']> {
-  const credentialsByRegistry = new Map<string, z.infer<typeof login>>()
+  const credentialsByRegistry = new Map<string, z.infer<typeof credentialsSchema>>()
   for (const image of images) {
     const found = await logins(image)
-    const parsed = login.safeParse(tryParseJson(Buffer.from(found ?? '', 'base64url').toString()))
+    const parsed = credentialsSchema.safeParse(tryParseJson(Buffer.from(found ?? '', 'base64url').toString()))
     if (parsed.success && parsed.data.password !== '')
       credentialsByRegistry.set(parseImage(image).registry, parsed.data)
   }
@@ -124,7 +124,7 @@ async function collectCredentials(
 }
 
 /**
- * Pulls base images if needed, then builds. Throws like `runBuild`.
+ * Pulls base images if needed, builds the image and returns its ID. Errors from `runBuild` are passed on.
  * @param text the Dockerfile's content
  */
 export async function buildDockerfile(
@@ -154,8 +154,8 @@ const infoRecord = z.object({
 })
 
 /**
- * Pulls base images through the daemon if BuildKit may be unable to. Before Docker 23, BuildKit ignores
- * `insecure-registries` and the certificates in /etc/docker/certs.d.
+ * Before Docker 23, BuildKit ignores `insecure-registries` and the certificates in /etc/docker/certs.d, so it
+ * cannot pull from some private registries. This function pulls such base images through the daemon instead.
  */
 async function pullBases(
   engine: Engine,
@@ -169,7 +169,7 @@ async function pullBases(
   const isBeforeDocker23 = Number.parseInt(info?.ServerVersion ?? '', 10) < 23
   for (const image of images) {
     const { registry } = parseImage(image)
-    // Like newer Docker versions, use the local image if there is one.
+    // On older Docker versions, pull only missing images. Newer versions also prefer a local image.
     const inspectRequest = { method: 'GET', path: `/images/${image}/json`, about: `image ${image}` } as const
     const isMissing = (): Promise<boolean> =>
       engineRequest(engine, inspectRequest, signal).then(

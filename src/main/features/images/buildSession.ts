@@ -1,5 +1,6 @@
-// BuildKit requests registry credentials and build secrets through a session. The Engine API upgrades POST /session
-// to HTTP/2, on which Swarmdeck is the gRPC server (moby.filesync.v1.Auth, moby.buildkit.secrets.v1.Secrets).
+// BuildKit requests registry credentials and build secrets from its client through a session. Docker upgrades
+// the POST /session connection to HTTP/2. Swarmdeck then acts as a gRPC server on that connection and provides
+// moby.filesync.v1.Auth and moby.buildkit.secrets.v1.Secrets.
 import { randomUUID } from 'node:crypto'
 import { Duplex } from 'node:stream'
 import { Server, ServerCredentials, status, type handleUnaryCall } from '@grpc/grpc-js'
@@ -7,7 +8,7 @@ import protobuf from 'protobufjs/minimal.js'
 import type { Engine } from '../../core/docker/engine.ts'
 
 export interface SessionProviders {
-  /** Takes a host such as `registry-1.docker.io`. If it returns null, BuildKit pulls anonymously. */
+  /** Returns the credentials for a host such as `registry-1.docker.io`. Null makes BuildKit pull anonymously. */
   login(host: string): { readonly username: string; readonly password: string } | null
   /** Takes the ID from `RUN --mount=type=secret,id=…`. Returns null for an unknown secret. */
   secret(id: string): string | null
@@ -32,10 +33,10 @@ export async function openBuildSession(
     addMethod(server, 'grpc.health.v1.Health', 'Check', () => new protobuf.Writer().uint32(8).uint32(1)),
     addMethod(server, 'moby.filesync.v1.Auth', 'Credentials', (host) => {
       const login = providers.login(host)
-      const answer = new protobuf.Writer()
+      const response = new protobuf.Writer()
       return login === null
-        ? answer
-        : answer.uint32(10).string(login.username).uint32(18).string(login.password)
+        ? response
+        : response.uint32(10).string(login.username).uint32(18).string(login.password)
     }),
     addMethod(server, 'moby.buildkit.secrets.v1.Secrets', 'GetSecret', (id) => {
       const secret = providers.secret(id)
@@ -63,17 +64,17 @@ export async function openBuildSession(
 
 /**
  * Registers a unary gRPC method and returns its path.
- * @param answer takes the request's first string field, and returns null for NOT_FOUND
+ * @param respond Receives the request's first string field. Returns the response, or null to send NOT_FOUND.
  */
 function addMethod(
   server: Server,
   service: string,
   name: string,
-  answer: (text: string) => protobuf.Writer | null,
+  respond: (text: string) => protobuf.Writer | null,
 ): string {
   const path = `/${service}/${name}`
   const handle: handleUnaryCall<TextRequest, Buffer> = ({ request: { text } }, reply) => {
-    const found = answer(text)
+    const found = respond(text)
     if (found === null) reply({ code: status.NOT_FOUND, details: `${text} was not provided` })
     else reply(null, Buffer.from(found.finish()))
   }
@@ -126,7 +127,7 @@ const upgradeConnection = (
           'X-Docker-Expose-Session-Name': 'swarmdeck',
           'X-Docker-Expose-Session-Grpc-Method': [...methods],
         },
-        // Send an empty body with a known length. A chunked body's terminator would be read as HTTP/2.
+        // Send an empty body with a known length. With chunked encoding, Docker would read the final chunk as HTTP/2 data.
         file: Buffer.alloc(0),
         hijack: true,
         abortSignal: signal,

@@ -100,7 +100,7 @@ describe('a build', () => {
     return runBuild(fake.engine, { ...options, secrets, node: 'node1', pullBases }, () => {}, signal)
   }
 
-  it('pulls base images and rejects secrets if Docker has no sessions', async () => {
+  it('pulls base images and rejects secrets if Docker does not support BuildKit sessions', async () => {
     const done: string[] = []
     fake = await fakeEngine(({ path, query }) => {
       if (path !== '/build') return undefined

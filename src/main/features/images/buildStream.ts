@@ -41,7 +41,7 @@ export interface BuildOptions {
 
 /**
  * Runs a BuildKit build. Returns the image ID, or '' if Docker does not report it.
- * Errors: `build.failed` with the failed step, `link.lost`, or any Docker error.
+ * Throws `build.failed`, which names the failed step, or `link.lost`. Docker errors are passed on.
  */
 export async function runBuild(
   engine: Engine,
@@ -50,7 +50,7 @@ export async function runBuild(
   signal: AbortSignal,
 ): Promise<string> {
   const { context, dockerfile, target, args, image, logins, secrets, node } = build
-  // Imported on first use to keep gRPC and protobuf out of startup.
+  // Imported on first use, so that loading gRPC and protobuf does not slow down startup.
   const { BuildProgress } = await import('./buildProgress.ts')
   const { openBuildSession } = await import('./buildSession.ts')
   const progress = new BuildProgress(log)
@@ -112,8 +112,9 @@ export async function runBuild(
 }
 
 /**
- * Returns the digest. Errors: `registry.refused`, `registry.unreachable`, `link.lost`, or any Docker error.
- * @param login the X-Registry-Auth header, or null
+ * Returns the digest of the pushed image. Throws `registry.refused`, `registry.unreachable` or `link.lost`.
+ * Docker errors are passed on.
+ * @param registryAuth The value of the X-Registry-Auth header, or null to push anonymously.
  */
 export async function pushImage(
   engine: Engine,
@@ -167,7 +168,7 @@ function formatPushProgress(sent: z.infer<typeof streamMessage>['progressDetail'
   return quarter === 0 ? null : `${25 * quarter}% of ${formatPreciseBytes(total)} sent`
 }
 
-/** @param step has a name such as `[build 2/4] RUN npm ci` */
+/** @param step The failed step, with a name such as `[build 2/4] RUN npm ci`. Null if no step failed. */
 function buildError(reason: string, step: BuildProgress['failed'], node: string): AppError {
   const text = reason
     .trim()

@@ -1,5 +1,5 @@
-// Applies cleanup plans. Each node is read again first, and objects are removed one by one, because
-// `docker system prune` could remove the only reference to an image that a service needs.
+// Removes unused Docker objects from nodes. Each node's contents are read again just before the removal.
+// Objects are removed one by one, because `docker system prune` could delete an image that a service needs.
 import { AppError, assertNever } from '../../../shared/errors.ts'
 import type { SpaceItem, SpacePlan } from '../../../shared/storage/prunePlan.ts'
 import type { ImageInventory } from '../../../shared/model/image.ts'

@@ -3,7 +3,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { decodeTextFile } from '../../core/platform/textFiles.ts'
 import type { BuildContext } from './buildContext.ts'
 
-/** Errors: `input.invalid` if the file is not in the context. */
+/** Throws `input.invalid` if the file is not in the context. Returns '' if the file is a symbolic link. */
 export async function readDockerfile(context: BuildContext, path: string): Promise<string> {
   const normalized = path
     .split('/')

@@ -34,7 +34,10 @@ export class ExpiringStore<T> {
     return id
   }
 
-  /** Keeps the entry, so that a failed action can be retried. Errors: `input.invalid` if it has expired. */
+  /**
+   * Reading does not remove the entry, so a failed action can be retried with the same ID.
+   * Throws `input.invalid` if the entry has expired.
+   */
   get(id: string): T {
     this.#sweep()
     const found = this.#entries.get(id)

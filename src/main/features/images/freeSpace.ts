@@ -12,7 +12,7 @@ import { cleanNodes, readAllImages, summarizeItems, type CleanupDeps } from './c
 
 type PruneAction = ActionOf<'image.prune'>
 
-/** Errors: `engine.notFound` for an unknown node. */
+/** Throws `engine.notFound` if a node does not exist. */
 export async function previewFreeSpace(
   deps: CleanupDeps,
   action: PruneAction,
@@ -60,7 +60,10 @@ export async function previewFreeSpace(
   }
 }
 
-/** Errors: `engine.notFound` for an unknown node, `input.invalid` if volumes are included without confirmation. */
+/**
+ * Throws `engine.notFound` if a node does not exist, and `input.invalid` if the action removes volumes but
+ * lacks the typed confirmation.
+ */
 export async function freeSpace(deps: CleanupDeps, action: PruneAction): Promise<AcceptedAction> {
   if (action.volumes && action.typedName !== volumesConfirmation)
     throw new AppError('input.invalid', `Type “${volumesConfirmation}” to remove unused volumes as well.`, {

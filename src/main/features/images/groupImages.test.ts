@@ -67,8 +67,8 @@ const needs = (
     on.flatMap((each) => each.needs.map(({ kind, name }) => `${kind} ${name}`)),
   )
 
-describe('rows', () => {
-  it('limit the listed services in a large cluster, with current users first', () => {
+describe('image rows', () => {
+  it('limit the listed services in a large cluster, starting with services that currently use the image', () => {
     const services = Array.from({ length: 1_000 }, (_, at) => ({
       ...(at < 999 ? service(web2, web1) : service(web1)),
       name: `s${at}`,
@@ -109,7 +109,7 @@ describe('an image is needed', () => {
     expect(needs(pulled('a', '3'), { services })).toEqual([])
   })
 
-  it('as the previous version, even if a later update kept the image', () => {
+  it('as the previous version, even after a later update that did not change the image', () => {
     const uses = [
       { service: 'web', image: web2, seenAt: '2026-01-03T00:00:00.000Z' },
       { service: 'web', image: web1, seenAt: '2026-01-02T00:00:00.000Z' },
@@ -148,7 +148,7 @@ describe('an image is needed', () => {
     expect(needs(one, {}, { tasks: [preparing] })).toEqual(['starting web'])
   })
 
-  it('no longer by an exited container, which sets its last use', () => {
+  it('only until its container exits, and the exit time counts as its last use', () => {
     const ended = container({ running: false, ended: true })
     const found = groupImages(
       [

@@ -20,7 +20,7 @@ export interface ImageUsageContext {
   readonly services: readonly ServiceVersions[]
   /** Names of the volumes that services mount. */
   readonly mounted: ReadonlySet<string>
-  /** The recorded usage history of all nodes. */
+  /** The recorded history of when each service last used each image. */
   readonly uses: readonly ImageUse[]
 }
 export interface NodeResult {
@@ -28,7 +28,10 @@ export interface NodeResult {
   readonly answer: NodeContents
 }
 
-/** Maximum services listed per image, divided equally among the nodes. Limits the response size. */
+/**
+ * An image lists the services that need it separately for each node. To limit the response size, these lists
+ * share this total number of entries equally.
+ */
 const MAX_LISTED_SERVICES = 5_000
 const MIN_LISTED_SERVICES_PER_NODE = 10
 
@@ -127,7 +130,10 @@ function findPreviousImage(current: string, uses: readonly ImageUse[]): string |
   return others.toSorted((a, b) => a.seenAt.localeCompare(b.seenAt)).at(-1)?.image ?? null
 }
 
-/** An image that was pulled for a service has only a digest. Its tag is known only from services and tasks. */
+/**
+ * Swarm pulls images by digest, so they often have no tag on the node. This recovers the tags from the image
+ * references of services and tasks.
+ */
 function tagsByDigest({ services, uses }: ImageUsageContext): ReadonlyMap<string, string> {
   const references = [
     ...uses.map(({ image }) => image),
@@ -146,7 +152,7 @@ interface ImageOnNode {
   readonly onNode: NodeImage
 }
 
-/** Matches by ID or digest, because different image stores assign different IDs. */
+/** Merges the copies of an image across nodes. Digests are matched too, because IDs differ between image stores. */
 function mergeIdentical(all: readonly ImageOnNode[], tags: ReadonlyMap<string, string>): Image[] {
   const groups = new Map<string, { readonly members: ImageOnNode[]; readonly keys: string[] }>()
   for (const member of all) {

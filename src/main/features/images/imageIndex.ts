@@ -16,8 +16,8 @@ const tagKey = (reference: string): string => {
 const digestIn = (reference: string): string | null => parseImage(reference).digest
 
 /**
- * `name:tag@sha256:…` matches by digest, even if the tag has moved. It matches by tag only if the image has no
- * digest because it was built or loaded on the node.
+ * A reference such as `name:tag@sha256:…` matches by digest, even if the tag now points to another image.
+ * Images that were built or loaded on the node have no digest, so they are matched by tag instead.
  */
 export class ImageIndex<T> {
   readonly #exact = new Map<string, T[]>()

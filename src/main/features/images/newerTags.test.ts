@@ -56,13 +56,13 @@ describe('the newest version', () => {
     expect(newestWithin(tag, tags.split(' '), 'patch', path)).toBe(found)
   })
 
-  it('of PostGIS keeps both major versions in its tag', () => {
+  it('of PostGIS keeps both the PostgreSQL and PostGIS major versions', () => {
     const tags = ['16-3.5', '16-4.0', '17-3.5', '16-3.6-alpine']
     expect(newestVersions('16-3.4', tags, 'postgis/postgis')).toEqual([{ tag: '16-3.5', step: 'minor' }])
     expect(newestWithin('16-3.4', tags, 'minor', 'postgis/postgis')).toBe('16-3.5')
   })
 
-  it('is not a date-based tag if the current tag is not', () => {
+  it('is a date-based tag only if the current tag is date-based', () => {
     expect(newestVersions('10.11.8', ['2021.12.16'])).toEqual([])
     expect(newestVersions('2025.12.1', ['2026.1.0'])).toEqual([{ tag: '2026.1.0', step: 'major' }])
   })
@@ -133,7 +133,7 @@ describe('update checks', () => {
   })
 })
 
-it('retries a temporary registry failure after 10 minutes', async () => {
+it('retry a temporary registry failure after 10 minutes', async () => {
   let stored: Parameters<NewerTagStore['save']>[0] | null = null
   let now = Date.parse('2026-01-01T06:00:00.000Z')
   let isOnline = false

@@ -17,7 +17,10 @@ import type { RegistryReader } from './registryReader.ts'
  */
 const storedTag = newerTag.extend({
   hadLogin: z.boolean(),
-  /** Whether the build date of `tag` was verified. Missing in entries saved by earlier releases. */
+  /**
+   * Whether the suggested `tag` has passed the build date check in `pickSuggestedVersion`. Missing in entries
+   * saved by earlier Swarmdeck releases.
+   */
   isChecked: z.boolean().optional(),
 })
 type StoredTag = z.infer<typeof storedTag>
@@ -139,7 +142,8 @@ export async function* findNewerTags(
 /**
  * Picks the version to suggest. Skips major versions that were built long before the current version, because
  * some repositories have obsolete images with high version numbers.
- * @param previousSuggestion is not checked again, because reading a build date counts as a Docker Hub pull
+ * @param previousSuggestion The tag suggested by the last lookup. Its build date is not checked again, because
+ * reading a build date counts against Docker Hub's pull limit.
  */
 async function pickSuggestedVersion<
   Candidate extends { readonly tag: string; readonly step: NewerTag['step'] },

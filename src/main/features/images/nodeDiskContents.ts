@@ -71,7 +71,7 @@ const volumeRecord = z.object({
 
 /**
  * Reads tasks from the manager, and everything else from the node itself.
- * @param sized also measure volumes, which is slow because Docker scans every file
+ * @param measureVolumes Also reads volume sizes, which is slow because Docker scans every file.
  */
 export async function readNodeContents(
   node: { readonly engine: Engine; readonly id: string },
@@ -122,7 +122,7 @@ export async function readNodeContents(
       )
       .map(({ Id, Name, Created }) => ({ id: Id, name: Name, createdAt: Created })),
     volumes: parseRecord(z.object({ Volumes: list(volumeRecord) }), volumes, 'the volumes')
-      // A cluster volume does not belong to any node.
+      // Skip cluster (CSI) volumes, because they do not belong to any one node.
       .Volumes.filter(({ Name, ClusterVolume }) => !mounted.has(Name) && !ClusterVolume)
       .map(({ Name }) => {
         const size = sizes.get(Name) ?? -1
@@ -168,7 +168,7 @@ function readImage(raw: unknown): EngineImage {
 
 const DAY_MS = 24 * 3_600_000
 
-/** `idle` is what `docker builder prune --filter until=24h` would remove. */
+/** The result's `idle` field covers the entries that `docker builder prune --filter until=24h` would remove. */
 function summarizeBuildCache(raw: readonly unknown[], now: number): NodeSpace['buildCache'] {
   const records = raw.map((each) => parseRecord(cacheRecord, each, 'the build cache'))
   const isIdle = ({ Type, InUse, Shared, LastUsedAt, CreatedAt }: (typeof records)[number]): boolean =>
@@ -182,7 +182,7 @@ function summarizeBuildCache(raw: readonly unknown[], now: number): NodeSpace['b
   })
   return {
     idle: sum(records.filter(isIdle)),
-    // Shared entries are already counted as part of images.
+    // Skip cache entries that are shared with an image, because the image sizes already include them.
     recent: sum(records.filter((each) => !isIdle(each) && !each.Shared)),
   }
 }

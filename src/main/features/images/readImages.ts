@@ -26,8 +26,8 @@ const TIMEOUT_MS = 60_000
 const SIZED_TIMEOUT_MS = 180_000
 
 /**
- * Yields immediately, then after each node. Throws only if the manager cannot be read.
- * @param only node IDs, or null for all nodes
+ * Yields the image inventory immediately, and again after each node responds. Throws only if the manager
+ * cannot be read. `only` lists the IDs of the nodes to read. If it is null, all nodes are read.
  */
 export async function* readImages(
   deps: ReadImagesDeps,

@@ -11,7 +11,10 @@ export interface Repository {
   readonly path: string
 }
 
-/** Errors: `registry.refused`, `registry.unreachable`, `timeout`. They never contain a password or token. */
+/**
+ * Each method can throw `registry.refused`, `registry.unreachable` or `timeout`. The errors never contain a
+ * password or token.
+ */
 export interface RegistryReader {
   /** Lists all tags. A partial list could miss the newest version, because some registries list old tags first. */
   tags(repository: Repository, login: RegistryAuthConfig | null, signal: AbortSignal): Promise<string[]>
@@ -22,7 +25,7 @@ export interface RegistryReader {
     login: RegistryAuthConfig | null,
     signal: AbortSignal,
   ): Promise<string | null>
-  /** The build time in epoch milliseconds, or null if unknown. Counts as a pull on Docker Hub. */
+  /** The build time in epoch milliseconds, or null if unknown. Each call counts against Docker Hub's pull limit. */
   builtAt(
     repository: Repository,
     tag: string,
@@ -108,7 +111,7 @@ export function createRegistryReader(fetchFn: typeof fetch = fetch): RegistryRea
       }
       throw new AppError(
         'registry.unreachable',
-        `The tag list of ${repository.registry}/${repository.path} could not be read past ${found.length} tags, so the newest version is unknown.`,
+        `Only the first ${found.length} tags of ${repository.registry}/${repository.path} could be read, so the newest version is unknown.`,
         { hint: 'Look up the newest tag in the registry, and enter it yourself.' },
       )
     },
@@ -143,7 +146,7 @@ function addressOf({ registry, path }: Repository): string {
   return `https://${host}/v2/${path}`
 }
 
-/** Returns the Authorization header for a challenge: a bearer token or Basic credentials. */
+/** Builds the Authorization header (Bearer or Basic) that the registry's WWW-Authenticate challenge requests. */
 async function authorize(
   challenge: string,
   path: string,

@@ -7,7 +7,7 @@ import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 
 const INTERVAL_MS = 10 * 60_000
 
-/** Returns a function that stops watching. */
+/** Returns a function that stops the recording. */
 export function watchImageUses(parts: {
   readonly clusters: Pick<Clusters, 'snapshot'> & { all(): readonly { readonly id: string }[] }
   readonly uses: Pick<ImageUses, 'record'>

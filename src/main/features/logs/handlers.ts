@@ -1,4 +1,5 @@
-// Log streams survive reconnects, so they look up the engine each time they need it.
+// A log stream outlives a reconnect, which replaces the Docker client. The handlers therefore pass a function
+// that returns the current client.
 import type { Handlers } from '../../../shared/contract/index.ts'
 import type { NodeLinks } from '../../core/nodeLinks/nodeLinks.ts'
 import { readLogs } from '../../core/logs/logs.ts'

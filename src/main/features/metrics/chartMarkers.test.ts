@@ -20,7 +20,7 @@ const event = (
   attributes,
   ...more,
 })
-it('marks local and external changes once each, with the image version', () => {
+it('adds one marker for each change made inside or outside Swarmdeck, with the image version', () => {
   const marks = buildMarkers({
     kind: 'service',
     names: ['shop_api', 'shop'],

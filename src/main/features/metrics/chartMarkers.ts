@@ -38,7 +38,7 @@ export function buildMarkers({ kind, names, audit, events, since }: MarkersInput
   return marks.filter(({ at }) => at >= since).toSorted((a, b) => a.at - b.at)
 }
 
-/** Whether an audit entry gets a marker. Stack deploys also appear on service charts. Rejected actions are ignored. */
+/** A stack deploy is also marked on the charts of the stack's services. Rejected actions are not marked. */
 function shouldMarkEntry(
   { what, target, outcome }: Entry,
   kind: MetricsSubject['kind'],
@@ -60,7 +60,7 @@ const matchesSubject = (
 const GENERIC_TEXT = 'Settings changed'
 const isGeneric = ({ text }: Marker): boolean => text === GENERIC_TEXT
 
-/** Null for events that no user caused. */
+/** Returns the marker text, or null if the event was not caused by a user. */
 function describeChange({ attributes, text, changes = [] }: SwarmEvent): string | null {
   const image = attributes['image.new']
   if (image !== undefined) return `Update to ${withoutDigest(image)}`

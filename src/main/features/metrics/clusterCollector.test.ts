@@ -103,7 +103,7 @@ async function watchFor(ms: number): Promise<MetricsSnapshot[]> {
 }
 
 describe('a cluster', () => {
-  it('is polled every 5 s while watched, and released soon afterward', async () => {
+  it('is polled every 5 s while watched, and its readers are closed soon afterward', async () => {
     const seen = await watchFor(21_500)
     expect(seen.at(-1)?.services).toMatchObject([{ serviceId: 'web', measured: 2, running: 2 }])
     expect(seen.at(-1)?.services[0]?.cpuPercent).toBeCloseTo(100)
@@ -163,7 +163,7 @@ describe('a cluster', () => {
 })
 
 describe('background collection', () => {
-  it('picks clusters by priority, within the node budget', () => {
+  it('picks clusters by priority, up to a limit on the total number of nodes', () => {
     const sizes = new Map([
       ['a', MAX_BACKGROUND_NODES - 10],
       ['b', 20],
@@ -174,7 +174,7 @@ describe('background collection', () => {
     expect([...selectClusters(['big', 'd'], (id) => sizes.get(id) ?? 500)]).toEqual(['big'])
   })
 
-  it('records only if this process holds the lease', async () => {
+  it('records only if this process holds the lease for background work', async () => {
     const recorded: string[][] = []
     const written: boolean[] = []
     let notify = (): void => {}

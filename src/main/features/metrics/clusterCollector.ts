@@ -1,4 +1,4 @@
-// Collects a cluster's metrics from all nodes in parallel, for as long as they are needed.
+// Polls all nodes of a cluster for metrics in parallel, while a client is watching or history is being recorded.
 import type { ClusterMetrics, TaskMetrics, TaskScope } from '../../../shared/model/metrics.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { watchChanges } from '../../core/jobs/watchChanges.ts'
@@ -24,10 +24,10 @@ export interface CollectorDeps {
    * @throws AppError if that fails
    */
   readonly connect: (signal: AbortSignal) => Promise<unknown>
-  /** Null while disconnected. Never connects. */
+  /** Returns null if the cluster is disconnected, without trying to connect. */
   readonly clusterState: () => ClusterState | null
   readonly open: (nodeId: string, signal: AbortSignal) => Promise<Reader>
-  /** Called after each round of reading all nodes. */
+  /** Called after each poll of all nodes. */
   readonly onRound: (metrics: MetricsSnapshot, state: ClusterState) => void
   readonly onStop: () => void
 }
@@ -37,13 +37,11 @@ const WATCHED_INTERVAL_MS = 5_000
 const BACKGROUND_INTERVAL_MS = 60_000
 /** The second reading is taken soon after the first, because computing rates needs two readings. */
 const SECOND_READ_DELAY_MS = 1_000
-/**
- * These ratios are fractions of the poll interval. The first sets how long a poll waits for slow nodes. The
- * second sets how long late results are batched.
- */
+/** How long a poll waits for slow nodes before it publishes its results, as a fraction of the poll interval. */
 const ROUND_WAIT_RATIO = 0.3
+/** How long late results are collected before they are published together, as a fraction of the poll interval. */
 const LATE_BATCH_RATIO = 0.1
-/** Without watchers, a round waits this long for slow nodes. */
+/** How long a poll waits for slow nodes when no client is watching. */
 const BACKGROUND_WAIT_MS = 20_000
 /**
  * Node readers stay open for this many polls after the last client stops watching. The next page that the
@@ -108,7 +106,7 @@ export class ClusterCollector {
     this.#latest = null
   }
 
-  /** Enables or disables background collection, once a minute. */
+  /** Turns history recording on or off. While it is on, nodes are polled once a minute even if no client is watching. */
   record(isRecorded: boolean): void {
     if (isRecorded === this.#isRecorded) return
     this.#isRecorded = isRecorded
@@ -157,7 +155,8 @@ export class ClusterCollector {
       const intervalMs = this.#watchers > 0 ? watchedIntervalMs : BACKGROUND_INTERVAL_MS
       const remainingMs = (ms: number): number => Math.max(0, startedAt + ms - performance.now())
       if (state !== null) await this.#pulse.wait(remainingMs(intervalMs), signal)
-      // Enforce a minimum interval: opening a page triggers a read of all nodes, which takes seconds in a large cluster.
+      // Opening a page ends the wait above early. Enforce a minimum interval anyway, because reading all nodes
+      // takes seconds in a large cluster.
       await pause(remainingMs(watchedIntervalMs - WATCHED_INTERVAL_MS + SECOND_READ_DELAY_MS), signal)
     }
   }
@@ -195,11 +194,11 @@ export class ClusterCollector {
         if (!isOnTime) await this.#schedulePublish(state, signal)
       }),
     )
-    // Use the short interval for the first round, so that large clusters also show metrics quickly.
+    // Base the first poll's timeout on the shortest interval, so that large clusters also show metrics quickly.
     const intervalMs = this.#latest === null ? WATCHED_INTERVAL_MS : getIntervalMs(state)
     const done = new AbortController()
     const waitSignal = AbortSignal.any([signal, done.signal])
-    // Stop waiting for slow nodes as soon as a client starts watching.
+    // A background poll stops waiting for slow nodes as soon as a client starts watching.
     await Promise.race([
       all,
       isOnTime

@@ -1,7 +1,7 @@
 // Raw counters and gauges from a node's kernel or from Docker. Metrics are computed from two readings.
 import type { AppError } from '../../../shared/errors.ts'
 
-/** Used time out of the total time, in any unit. */
+/** `used` is the busy time and `of` is the total time. Any unit works, because only their ratio matters. */
 export interface TimeUsage {
   readonly used: number
   readonly of: number
@@ -47,8 +47,11 @@ export interface Reading {
   /** Seconds on a monotonic clock, for computing rates. */
   readonly clock: number
   readonly machine: HostCounters
-  /** Can be iterated only once. Use a generator, because an array would hold memory for too long in large swarms. */
+  /**
+   * Iterate only once, because this may be a generator. In a large swarm, an array would keep the counters of
+   * all tasks in memory for too long.
+   */
   readonly tasks: Iterable<TaskCounters>
-  /** Why some counters are missing. */
+  /** The error that prevented some counters from being read, or null if the reading is complete. */
   readonly partialError: AppError | null
 }

@@ -1,4 +1,4 @@
-// Tests the demo swarm's metrics end to end through the contract.
+// Tests the demo swarm's metrics end to end through the API handlers.
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { z } from 'zod'
 import type { HandlerContext } from '../../../shared/contract/index.ts'

@@ -1,4 +1,5 @@
-// Reads a demo node. The demo engine simulates the reader script's output and the recorded history.
+// Reads the metrics of a demo node. The demo engine simulates both the output of the shell script that collects
+// metrics on real nodes and the recorded history.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { parseRecord } from '../../core/docker/fieldSchemas.ts'

@@ -16,7 +16,7 @@ const usage: NodeDisk['parts'] = [
 ]
 const grown = (bytes: number) => ({ times: [0, 30 * MINUTE_MS, 60 * MINUTE_MS], used: [0, null, bytes] })
 
-it('adds disk usage details to the health finding, refreshed once an hour', async () => {
+it('adds disk usage details to the full-disk warning, and refreshes them once an hour', async () => {
   const read = vi.fn(async () => ({ parts: usage, notes: [] }))
   const disks = new DiskAnalyzer({ read, lastHour: async () => grown(3 * GIB) })
   expect(disks.explain([pressure], 0)).toEqual([pressure])

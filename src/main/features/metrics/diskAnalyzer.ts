@@ -32,19 +32,23 @@ export class DiskAnalyzer {
     this.#deps = deps
   }
 
-  /** Adds the cached disk details. Missing details are fetched in the background for the next call. */
+  /**
+   * Adds the cached usage breakdown and forecast to each full-disk warning. If they are missing or stale, they
+   * are fetched in the background for a later call.
+   */
   explain(pressures: readonly ResourcePressure[], now: number): ResourcePressure[] {
     const full = new Set(pressures.flatMap(({ kind, id }) => (kind === 'diskFull' ? [id] : [])))
     for (const id of this.#analyses.keys()) if (!full.has(id)) this.#analyses.delete(id)
     return pressures.map((pressure) => {
       if (pressure.kind !== 'diskFull') return pressure
-      const known = this.#analyses.get(pressure.id)
-      if (known === undefined || now - known.checkedAt >= HOUR_MS) void this.#analyze(pressure.id, now, known)
-      if (known === undefined) return pressure
-      const fullInMs = known.growth > 0 ? pressure.left / known.growth : Infinity
+      const analysis = this.#analyses.get(pressure.id)
+      if (analysis === undefined || now - analysis.checkedAt >= HOUR_MS)
+        void this.#analyze(pressure.id, now, analysis)
+      if (analysis === undefined) return pressure
+      const fullInMs = analysis.growth > 0 ? pressure.left / analysis.growth : Infinity
       return {
         ...pressure,
-        disk: { parts: known.parts, fullInMs: fullInMs <= FORECAST_HORIZON_MS ? fullInMs : null },
+        disk: { parts: analysis.parts, fullInMs: fullInMs <= FORECAST_HORIZON_MS ? fullInMs : null },
       }
     })
   }
@@ -56,7 +60,7 @@ export class DiskAnalyzer {
   ): Promise<void> {
     this.#analyses.set(nodeId, { ...before, checkedAt })
     const signal = AbortSignal.timeout(SCAN_TIMEOUT_MS)
-    // Ignore errors: the finding is still useful without the details.
+    // Ignore errors, because the full-disk warning is still useful without these details.
     const [growth, parts] = await Promise.all([
       this.#deps.lastHour(nodeId).then(growthOf, () => 0),
       this.#deps.read(nodeId, signal).then(

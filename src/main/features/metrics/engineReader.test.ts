@@ -1,4 +1,4 @@
-// Uses the demo engine's socket as an engine without shell access.
+// The tests connect directly to the demo engine's socket, which simulates a node without shell access.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -41,7 +41,7 @@ export class EngineReader implements Reader {
   #latest: Reading | null = null
   #cooldownUntil = 0
 
-  /** @param partialError why the host's metrics cannot be read */
+  /** @param partialError Explains why host metrics are unavailable. It is attached to every reading. */
   constructor(engine: Engine, partialError: AppError) {
     this.#engine = engine
     this.#partialError = partialError

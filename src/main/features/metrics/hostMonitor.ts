@@ -25,7 +25,7 @@ const CHECK_TIMEOUT_MS = 30_000
 const MAX_PARALLEL_CHECKS = 4
 /** Smaller offsets cannot be distinguished from network latency. */
 const MAX_CLOCK_SKEW_MS = 5_000
-/** Nodes renew their certificate at 50% to 80% of its lifetime. */
+/** Nodes renew their certificate at 50% to 80% of its lifetime, so an older certificate means renewal failed. */
 const RENEWAL_OVERDUE_RATIO = 0.85
 
 export class HostMonitor {
@@ -37,7 +37,7 @@ export class HostMonitor {
     this.#host = host
   }
 
-  /** Returns the cached findings, and starts the due checks in the background. */
+  /** Returns the problems found by earlier checks. Checks that are due start in the background. */
   check(nodes: readonly Pick<SwarmNode, 'id' | 'hostname' | 'state'>[], now: number): ResourcePressure[] {
     const currentIds = new Set(nodes.map(({ id }) => id))
     for (const id of this.#known.keys()) if (!currentIds.has(id)) this.#known.delete(id)
@@ -75,7 +75,7 @@ export class HostMonitor {
     if (release === null) return
     try {
       const host = await this.#host(id, signal)
-      // Demo nodes have fictitious addresses.
+      // Skip demo nodes, which have no real host to check.
       if (host.simulated !== undefined) return
       const found = ready ? await readMachine(host, signal) : { lost: await probeLostNode(host, signal) }
       if (this.#known.has(id)) this.#known.set(id, { ...empty, ...found })

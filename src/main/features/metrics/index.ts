@@ -39,7 +39,10 @@ export function createMetricsFeature(
     history,
     setPressures: (id, pressures) => clusters.setPressures(id, pressures),
   })
-  /** The connections to monitor in the background. Skips any that never connected to a swarm or that the user disconnected. */
+  /**
+   * Returns the IDs of the connections to monitor in the background. A connection is skipped if it has never
+   * reached a swarm, or if the user disconnected it.
+   */
   const watched = (): Set<string> => {
     const ids = clusters.all().map(({ id }) => id)
     return selectClusters(

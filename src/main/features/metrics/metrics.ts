@@ -35,7 +35,10 @@ export interface MetricsDeps {
    * @throws AppError if it cannot be read
    */
   readonly waitForState: (connectionId: string, signal: AbortSignal) => Promise<ClusterState>
-  /** The last known state, even without a leader. Null while disconnected or loading tasks. Never connects. */
+  /**
+   * Returns the last known cluster state, even if the swarm has no leader. Returns null while the cluster is
+   * disconnected or its tasks are still loading. Never opens a connection.
+   */
   readonly currentState: (connectionId: string) => ClusterState | null
   readonly nodeLinks: Pick<NodeLinks, 'hostUnlessRefused'>
   readonly audit: Pick<AuditLog, 'list'>
@@ -50,8 +53,8 @@ const READ_TIMEOUT_MS = 6_000
 /** Metrics count as fresh for this many poll intervals. */
 const MAX_AGE_ROUNDS = 2
 /**
- * A sample represents the time since the previous sample, up to this limit. The limit is raised if the poll
- * interval is longer.
+ * A sample covers the time since the previous sample. If that time exceeds this limit, the history gets a gap
+ * instead. For a cluster that is polled slowly, the limit grows to 1.5 poll intervals.
  */
 const MAX_SAMPLE_SPAN_MS = 90_000
 /** The time span assigned to the first sample, or to the first sample after a gap. */
@@ -63,7 +66,7 @@ export class Metrics {
   readonly #deps: MetricsDeps
   readonly #collectors = new Map<string, ClusterCollector>()
   readonly #demoLoads = new Map<string, Promise<void>>()
-  /** Callbacks that add an OOM kill to a cluster's health findings, by connection id. */
+  /** Callbacks that report an out-of-memory kill as a health problem of the cluster, by connection ID. */
   readonly #oomHandlers = new Map<string, (serviceId: string, at: number) => void>()
   readonly #fullest = new Map<string, FullestDisk>()
   readonly #viewedAt = new Map<string, number>()
@@ -77,7 +80,7 @@ export class Metrics {
     return this.#getCollector(connectionId).watch(signal)
   }
 
-  /** Fresh metrics of all nodes. After a few seconds, returns without waiting for slow nodes. */
+  /** Returns fresh metrics for all nodes. If some nodes are slow, returns partial metrics after a few seconds. */
   async now(connectionId: string, signal: AbortSignal): Promise<MetricsSnapshot> {
     await this.#deps.waitForState(connectionId, signal)
     const requested = Date.now()
@@ -239,7 +242,7 @@ export class Metrics {
   #getCollector(connectionId: string): ClusterCollector {
     const known = this.#collectors.get(connectionId)
     if (known) return known
-    const { waitForState: state, currentState, nodeLinks, history, setPressures } = this.#deps
+    const { waitForState, currentState, nodeLinks, history, setPressures } = this.#deps
     const pressures = new PressureMonitor()
     const hosts = new HostMonitor((nodeId, signal) =>
       nodeLinks.hostUnlessRefused(connectionId, nodeId, signal),
@@ -275,7 +278,7 @@ export class Metrics {
     }
     let lastSampleAt = 0
     const collector = new ClusterCollector({
-      connect: (signal) => state(connectionId, signal),
+      connect: (signal) => waitForState(connectionId, signal),
       clusterState: () => currentState(connectionId),
       open: async (nodeId, signal) =>
         openReader(await nodeLinks.hostUnlessRefused(connectionId, nodeId, signal), signal),

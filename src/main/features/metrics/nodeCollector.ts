@@ -45,7 +45,7 @@ export class NodeCollector {
     return this.#error
   }
 
-  /** Why some of the node's metrics are missing. */
+  /** The error that prevented some of the node's metrics from being read, or null. */
   get partialError(): AppError | null {
     return this.#span?.now.partialError ?? null
   }
@@ -55,7 +55,10 @@ export class NodeCollector {
     return this.#span !== null && this.#span.before !== null
   }
 
-  /** Reads once, unless a read is in progress or it is too soon. Never rejects. */
+  /**
+   * Takes one reading. Does nothing if another read is running, has just finished, or failed recently.
+   * Never rejects: a failure is stored in `error`.
+   */
   async read(containers: readonly TaskContainer[], signal: AbortSignal): Promise<void> {
     const isTooSoon = performance.now() < Math.max(this.#retryAt, this.#readAt + MIN_INTERVAL_MS)
     if (this.#busy || isTooSoon) return
@@ -85,7 +88,7 @@ export class NodeCollector {
     }
   }
 
-  /** Stops the script on the node. The next read starts it again. */
+  /** Stops the metrics script on the node. The next read starts the script again. */
   release(): void {
     this.#reader?.close()
     this.#reader = null

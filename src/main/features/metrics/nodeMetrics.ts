@@ -1,8 +1,8 @@
-// Computes node metrics from two readings. A counter that decreased was reset, so it yields no rate.
+// Computes node metrics from two readings. If a counter has decreased, it was reset, and its rate is null.
 import type { NodeMetrics } from '../../../shared/model/metrics.ts'
 import type { Reading, TimeUsage } from './counters.ts'
 
-/** `before` is null for the first reading, which has gauges but no rates. */
+/** `before` is null for the first reading. Values such as memory usage are then available, but rates are not. */
 export interface ReadingPair {
   readonly before: Omit<Reading, 'tasks'> | null
   readonly now: Omit<Reading, 'tasks'>

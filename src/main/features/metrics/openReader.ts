@@ -1,4 +1,4 @@
-// Picks the best available way to read a node's counters.
+// Chooses how to read a node's metrics: with a shell script if possible, and otherwise through Docker's stats API.
 import { AppError } from '../../../shared/errors.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import type { Reading } from './counters.ts'

@@ -6,7 +6,7 @@ import type { MetricsSnapshot } from './clusterCollector.ts'
 interface Rule {
   /** The usage percentage at which the condition starts. */
   readonly raiseAt: number
-  /** Lower than `raiseAt`, to prevent flapping. */
+  /** The condition ends below this percentage. It is lower than `raiseAt` to prevent flapping. */
   readonly clearBelow: number
   readonly minDurationMs: number
 }
@@ -20,7 +20,7 @@ const rules: Record<
   memoryNearLimit: { raiseAt: 95, clearBelow: 90, minDurationMs: 2 * MINUTE_MS },
   throttled: { raiseAt: 25, clearBelow: 15, minDurationMs: 5 * MINUTE_MS },
 }
-/** An OOM kill is instantaneous, so it stays reported for this long. */
+/** How long an out-of-memory kill is shown as a health problem after it happens. */
 export const OOM_REPORT_MS = 15 * MINUTE_MS
 
 export class PressureMonitor {
@@ -28,11 +28,11 @@ export class PressureMonitor {
   readonly #since = new Map<string, number>()
   /** OOM kill counts by task id. Tasks without kills are omitted. */
   #kills: ReadonlyMap<string, number> = new Map()
-  /** Nodes whose tasks were read before. */
+  /** The nodes whose tasks were included in the previous reading. */
   #known: ReadonlySet<string> = new Set()
   #killed: { readonly serviceId: string; readonly at: number; readonly count: number }[] = []
 
-  /** Returns the conditions that have lasted long enough. */
+  /** Processes a reading, and returns the problems (such as low memory) that have lasted long enough to report. */
   update({ at, nodes, tasks }: Pick<MetricsSnapshot, 'at' | 'nodes' | 'tasks'>): ResourcePressure[] {
     const now = Date.parse(at)
     const found: ResourcePressure[] = []
@@ -79,10 +79,7 @@ export class PressureMonitor {
     this.#killed.push({ serviceId, at, count: 1 })
   }
 
-  /**
-   * @param tasks the tasks with OOM kills
-   * @param readNodeIds nodes whose tasks were read
-   */
+  /** Records the OOM kills since the previous reading, and returns the recent kills of each service. */
   #killsOf(tasks: readonly TaskMetrics[], readNodeIds: ReadonlySet<string>, now: number): ResourcePressure[] {
     const kills = new Map<string, number>()
     for (const { taskId, serviceId, nodeId, oomKills } of tasks) {

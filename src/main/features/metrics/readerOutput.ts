@@ -2,7 +2,7 @@
 import type { HostCounters, Reading, TimeUsage, TaskCounters } from './counters.ts'
 import type { TaskContainer } from './openReader.ts'
 
-/** Returns the key at the start of a container's line. */
+/** Returns the key that identifies a container's line in the script output. */
 type KeyOf = (container: TaskContainer) => string | number | undefined
 
 export class ReaderOutput {
@@ -45,7 +45,7 @@ export class ReaderOutput {
   *#tasks(clock: number, keyOf: KeyOf, containers: readonly TaskContainer[]): Iterable<TaskCounters> {
     for (const container of containers) {
       const numbers = this.#numbers(String(keyOf(container)))
-      // The container has exited, or started after this reading.
+      // Skip a container without counters. It has either exited or started after this reading.
       if (numbers.length < 10) continue
       const [cpu, memoryUsed, memoryLimit, periods, throttled, ooms, read, written, received, sent] = numbers
       yield {

@@ -3,7 +3,8 @@
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 
 /**
- * Reads commands and responds with lines of fields. `-` marks an unknown value.
+ * The first list shows the commands that the program reads from stdin. The second list shows the lines of its
+ * response, in which `-` marks an unknown value.
  *
  *     + N ID [PID]  track container ID as number N; the first container's PID locates the cgroups
  *     - N           stop tracking N
@@ -21,9 +22,11 @@ import { shellQuote } from '../../../shared/text/shellQuote.ts'
  *     ? where       the containers' cgroups were not found
  *     .             the end of the response
  *
- * Limits are read once, because a task's limits never change. Paths are built once and reused, because mawk on
- * Debian 12 leaks the file name each time it opens a newly built string. Numbers above 2^31 are printed as text
- * or with %.0f, which every awk supports. The program must not contain single quotes.
+ * Notes for maintainers:
+ * - Resource limits are read only once, because a task's limits never change.
+ * - File paths are built once and reused. On Debian 12, mawk leaks memory whenever it opens a newly built path.
+ * - Numbers above 2^31 are printed as text or with %.0f, which every awk supports.
+ * - The program must not contain single quotes.
  */
 const program = String.raw`
 function first(file,   line) { line = ""; getline line < file; close(file); return line }
@@ -124,7 +127,7 @@ $1 == "d" { space() }
 $1 == "t" { reading(); print "."; fflush() }
 `
 
-/** Strips the indentation to shorten the entry in the node's process list. */
+/** The whole program appears in the node's `ps` output, so the indentation is stripped to shorten it. */
 const packed = program.trim().replaceAll(/\n\s*/g, '\n')
 
 /**

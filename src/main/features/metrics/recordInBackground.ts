@@ -10,7 +10,7 @@ export interface BackgroundRecordingDeps {
   readonly history: Pick<History, 'setWrites'>
   /** The connections to record, from `selectClusters`. */
   readonly chosen: () => ReadonlySet<string>
-  /** Only one process records at a time. */
+  /** Several Swarmdeck processes may be running. Only the process that holds this lease records metrics. */
   readonly lease: Lease
   readonly log: Log
 }

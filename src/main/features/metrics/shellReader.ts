@@ -18,12 +18,12 @@ const infoRecord = z.object({ Name: text, KernelVersion: text, DockerRootDir: te
 const containerRecord = z.object({ State: z.object({ Pid: z.number() }) })
 
 /**
- * @throws AppError `host.noShell` without shell access, `host.commandFailed` if a required tool is missing,
- *   `nodeLink.otherMachine` if the shell and Docker are on different hosts
+ * Throws `host.noShell` if there is no shell access, `host.commandFailed` if a required tool is missing, and
+ * `nodeLink.otherMachine` if the shell and Docker are on different hosts.
  */
 export async function openShellReader(host: Host, signal: AbortSignal): Promise<Reader> {
   const shell = await host.shell(signal)
-  // Host metrics are available even if Docker is down.
+  // Continue if Docker is down, because the host's metrics can still be read.
   const info = await infoOf(host, signal).catch((error: unknown) => {
     signal.throwIfAborted()
     return toAppError(error, 'Querying Docker')
@@ -121,7 +121,7 @@ class ShellReader implements Reader {
     const newIds = [...currentIds].filter((id) => !this.#numbers.has(id))
     const first =
       this.#hasLocatedCgroups || newIds.length === 0 ? null : await this.#findRunning(newIds, signal)
-    // No container is running yet, regardless of what the swarm reports.
+    // The script needs a running container's PID to locate the cgroups. If there is none, retry on the next read.
     if (!this.#hasLocatedCgroups && first === null) return []
     this.#hasLocatedCgroups = true
     const added = (first === null ? newIds : [first.id, ...newIds.filter((id) => id !== first.id)]).map(
@@ -153,7 +153,7 @@ class ShellReader implements Reader {
   }
 }
 
-/** A line-based exchange with a running script. */
+/** Writes lines to the stdin of a running script and reads lines from its stdout. */
 class ScriptSession {
   readonly #ended = new AbortController()
   readonly #lines: AsyncGenerator<string, void, undefined>
@@ -170,7 +170,7 @@ class ScriptSession {
     this.#wake()
   }
 
-  /** @throws AppError if the script has exited, or the signal's reason */
+  /** Throws an `AppError` if the script has exited. If the signal aborts, throws the abort reason. */
   async readLine(signal: AbortSignal): Promise<string> {
     const onAbort = (): void => this.#ended.abort(signal.reason)
     signal.addEventListener('abort', onAbort, { once: true })

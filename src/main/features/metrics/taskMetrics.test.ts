@@ -28,7 +28,7 @@ const now = new NodeTaskMetrics('n1')
     task('a', 'web', { ...busy, ...bytes, oomKills: 2 }),
   ])
 
-test('computes rates per task regardless of order, and none for new tasks or reset counters', () => {
+test('computes rates per task in any task order, and omits rates for new tasks and reset counters', () => {
   const [fresh, b, a] = now
   expect(a).toEqual({
     taskId: 'a',

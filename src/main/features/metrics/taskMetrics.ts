@@ -43,7 +43,7 @@ export class NodeTaskMetrics implements Iterable<TaskMetrics> {
     this.nodeId = nodeId
   }
 
-  /** Replaces the previous reading. The first reading has gauges but no rates. */
+  /** Replaces the previous reading. Rates, such as CPU usage, are available only from the second reading on. */
   update(tasks: Iterable<TaskCounters>): this {
     const previousReading = { taskIds: this.#taskIds, rows: this.#rows.slice() }
     this.#taskIds = []
@@ -62,7 +62,7 @@ export class NodeTaskMetrics implements Iterable<TaskMetrics> {
     for (const task of tasks) {
       row += 1
       if (row * ROW_WIDTH === this.#rows.length) this.#grow()
-      // Tasks usually arrive in the same order as last time.
+      // Tasks usually arrive in the same order as last time, so try the next row before searching.
       previousRow =
         previousReading.taskIds[previousRow + 1] === task.taskId
           ? previousRow + 1

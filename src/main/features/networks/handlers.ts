@@ -4,7 +4,7 @@ import { readNetworkDetails, type NodeHost } from '../../core/state/read/network
 import type { ClusterReader } from '../../core/state/clusterReader.ts'
 import { listNetworks } from '../../core/state/read/networks.ts'
 
-/** @param nodeHost connects directly to a node */
+/** @param nodeHost Returns a function that connects directly to a node of the given cluster. */
 export function networksHandlers(
   clusters: ClusterReader,
   nodeHost: (connectionId: string) => NodeHost,

@@ -19,7 +19,10 @@ export type RemoveNetworkAction = ActionOf<'network.remove'>
 
 const createResponse = z.looseObject({ Id: z.string(), Warning: z.string().nullish() })
 
-/** Errors: `object.name`, or `input.invalid` at `subnets.n.…` if a subnet overlaps another or is invalid. */
+/**
+ * Throws `object.name` if the name is taken. Throws `input.invalid` if a subnet is invalid or overlaps another
+ * subnet, or if the action would create a second ingress network.
+ */
 export function checkNetwork(action: CreateNetworkAction, existing: readonly Network[]): void {
   if (existing.some(({ name }) => name === action.name)) throw nameTakenError('network', action.name)
   const ingressNetwork = existing.find(({ ingress }) => ingress)
@@ -38,7 +41,7 @@ export function checkNetwork(action: CreateNetworkAction, existing: readonly Net
   if (problem !== undefined) throw new AppError('input.invalid', problem.message, { field: problem.field })
 }
 
-/** Sends the same request as `docker network create`. Errors: see `checkNetwork`, plus Docker API errors. */
+/** Sends the same request as `docker network create`. Errors from `checkNetwork` and Docker are passed on. */
 export async function createNetwork(
   engine: Engine,
   action: CreateNetworkAction,
@@ -98,7 +101,7 @@ export interface NetworkContext {
   readonly recreateAction: CreateNetworkAction | null
 }
 
-/** GET /networks/{id}, GET /services. Errors: `engine.notFound`. */
+/** Reads a network with its attached services and containers. Throws `engine.notFound` if it does not exist. */
 export async function readNetworkContext(
   engine: Engine,
   reference: string,
@@ -138,7 +141,10 @@ export async function readNetworkContext(
   }
 }
 
-/** Errors: `object.inUse`, which lists the attachments, or `input.invalid` for a predefined network. */
+/**
+ * Throws `object.inUse` if services or containers are attached, and lists them in the error.
+ * Throws `input.invalid` for a predefined Docker network.
+ */
 export function assertRemovable({ network: { name, ingress }, services, containers }: NetworkContext): void {
   if (predefinedNetworks.has(name) && !ingress) {
     throw new AppError('input.invalid', `${name} is a predefined Docker network and cannot be removed.`, {
@@ -166,7 +172,7 @@ export function assertRemovable({ network: { name, ingress }, services, containe
   }
 }
 
-/** Errors: see `assertRemovable`. Docker also refuses if the network is still in use on any node. */
+/** Throws the same errors as `assertRemovable`, or `object.inUse` if Docker finds the network in use on any node. */
 export async function removeNetwork(
   engine: Engine,
   action: RemoveNetworkAction,

@@ -11,7 +11,7 @@ import {
   type NetworkContext,
 } from './networkActions.ts'
 
-/** Errors: see `checkNetwork`. */
+/** Throws the same errors as `checkNetwork`. */
 export function createNetworkPreview(
   action: CreateNetworkAction,
   existing: readonly Network[],
@@ -44,7 +44,7 @@ export function createNetworkPreview(
           consequence(
             'hold',
             'The network has no external access.',
-            'Tasks can use it to reach each other, but nothing outside the network.',
+            'Tasks on this network can reach each other, but cannot use it to reach anything else.',
           ),
         ]
       : []),
@@ -61,7 +61,7 @@ export function createNetworkPreview(
   }
 }
 
-/** Errors: `object.inUse`, or `input.invalid` for a predefined network. */
+/** Throws `object.inUse` if anything is attached to the network, and `input.invalid` if it is predefined. */
 export function removeNetworkPreview(context: NetworkContext): PreviewBody {
   assertRemovable(context)
   const { name, stack, ingress } = context.network

@@ -153,7 +153,7 @@ until [ -e /locked ]; do sleep 0.1; done`,
     expect(await readAvailability()).toBe('active active active')
   })
 
-  test('apt outlives the SSH connection, and the next start restores a paused node', async () => {
+  test('apt keeps running if SSH disconnects, and the next update restores a paused node', async () => {
     await sh(
       'node2',
       `${publish('sample', '4', 'echo started >>/runs; until [ -e /proceed ]; do sleep 1; done')}docker node update --availability pause node2`,
@@ -185,7 +185,7 @@ until [ -e /locked ]; do sleep 0.1; done`,
     await expect
       .poll(() => sh('node1', `docker node inspect -f '{{json .ManagerStatus}}' ${demoted}`), WAIT)
       .toBe('null')
-    // The connection may have failed over to the demoted manager.
+    // Restart Swarmdeck, because its connection may have failed over to the manager that was just demoted.
     await instance.close()
     instance = await startLabInstance(lab, folder)
     const action = { kind: 'node.update' as const, nodes: ['node1'] }

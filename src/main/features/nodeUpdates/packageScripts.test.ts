@@ -17,7 +17,7 @@ Conf libssl3 (3.0.17-1 Debian:12.12/oldstable [amd64])`
   })
 })
 
-test('detects sources that point to a new release', () => {
+test('detects package sources that point to a new distribution release', () => {
   const output = 'manager apt\nInst base-files [12.4] (13.8 Debian:13.1/stable [amd64])'
   expect(parseInspection(output, '28.4.0', null)?.newRelease).toBe(true)
 })

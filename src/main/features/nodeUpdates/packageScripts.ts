@@ -24,9 +24,12 @@ if [ $manager = apt ]; then
 else dnf -q -y --refresh '--setopt=*.skip_if_unavailable=0' makecache; fi`
 
 /**
- * This script needs neither root access nor the network. To detect a pending reboot, it compares package
- * installation times with the boot time. That is necessary because Debian sets no flag for a new kernel, and
- * dnf's needs-restarting plugin is optional. Note that only dnf 4 appends a newline to a query format.
+ * Lists pending updates without needing root access or the network.
+ *
+ * To detect a pending reboot, the script also compares package installation times with the boot time. Debian
+ * sets no reboot flag for a new kernel, and dnf's needs-restarting plugin may not be installed.
+ *
+ * The dnf query formats end with an explicit newline, because only dnf 4 adds one automatically.
  */
 export const inspectScript = String.raw`${detectManager}
 set -e
@@ -97,8 +100,8 @@ export function selectPackages({ packages, dockerMajor }: PendingUpdates, allows
 }
 
 /**
- * The script runs in the job's folder. It holds packages back with its own apt preferences file, because
- * `apt-mark hold` would stay in effect after a crash.
+ * To hold packages back, the script writes an apt preferences file to its working directory, which is the
+ * update job's folder. It avoids `apt-mark hold`, which would stay in effect after a crash.
  */
 export function buildInstallScript(
   manager: PackageManager,

@@ -4,7 +4,7 @@ import { localClient } from '../../../shared/rpc/localClient.ts'
 import { testApp } from '../../../testing/appFixture.ts'
 import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
 
-test('a rule updates every node of the demo swarm, and REST reports the result', async () => {
+test('an automation rule updates every node of the demo swarm, and the REST API reports the result', async () => {
   const app = await testApp()
   const host = await startTestHost(app.handlers)
   onTestFinished(async () => {

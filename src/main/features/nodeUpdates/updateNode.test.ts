@@ -141,7 +141,7 @@ test('the node that runs Swarmdeck is not rebooted', async () => {
   expect(await run()).toMatchObject({ detail: 'Updated node2. node2 still requires a reboot' })
 })
 
-test('a rule does not update the node that runs Swarmdeck', async () => {
+test('an automation rule does not update the node that runs Swarmdeck', async () => {
   const { run, read } = await setUp({ runsSwarmdeck: true, isRule: true })
   await expect(run()).rejects.toThrow('runs Swarmdeck')
   expect(await read()).toMatchObject({ availability: 'active', updates: 3 })

@@ -14,7 +14,7 @@ import { assertDrainable, findQuorumProblem, RESTORE_LABEL, selectNodes } from '
 const action = { kind: 'node.update' } as const
 const managers = [manager('node1'), manager('node2'), manager('node3')]
 
-test('an unfinished node goes first, and blocks rules and runs without it', () => {
+test('a node with an unfinished update goes first, and blocks automation rules and updates that omit it', () => {
   const all = [
     ...managers,
     nodeOf('a'),
@@ -31,7 +31,7 @@ test('an unfinished node goes first, and blocks rules and runs without it', () =
   expect(() => selectNodes(all, { ...action, nodes: ['a'] }, false)).toThrow('b has not finished')
 })
 
-test('consent covers a single manager, but not three managers of which one is down', () => {
+test('acceptQuorumLoss allows restarting a single manager, but not one of three if another is down', () => {
   const node = manager('node1')
   const accepted = { ...action, acceptQuorumLoss: true }
   expect(findQuorumProblem([node], node, action)).not.toBeNull()
@@ -59,7 +59,7 @@ test('refuses to move a replica with local data to the node of another replica',
   expect(checkDrain({ ContainerSpec, Placement: { MaxReplicas: 1 } })).not.toThrow()
 })
 
-test('requires consent if a task fits nowhere else', () => {
+test('requires acceptDowntime if a task fits on no other node', () => {
   const template = { Placement: { Constraints: ['node.hostname==node1'] } }
   expect(checkDrain(template)).toThrow('cannot move')
   expect(checkDrain(template, true)).not.toThrow()

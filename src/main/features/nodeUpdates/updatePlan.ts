@@ -1,4 +1,4 @@
-// Decides the order of the nodes, and whether a node can be taken out of service.
+// Decides the order in which nodes are updated, and whether a node can be taken out of service.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { availability, type Availability, type SwarmNode } from '../../../shared/model/node.ts'
@@ -32,8 +32,9 @@ export function findNode(nodes: readonly SwarmNode[], reference: string): SwarmN
 }
 
 /**
- * Returns the nodes in update order. Managers come first, so that no worker runs a newer Docker version than
- * the managers. The leader is the last manager, which avoids extra elections.
+ * Returns the nodes in update order. A node whose earlier update did not finish comes first. Managers come
+ * before workers, so that no worker runs a newer Docker version than the managers. The leader is the last
+ * manager, which avoids extra elections.
  */
 export function selectNodes(all: readonly SwarmNode[], action: UpdateAction, isRule: boolean): SwarmNode[] {
   const rank = (node: SwarmNode) =>
@@ -69,8 +70,8 @@ export function assertNoOtherUpdate(all: readonly SwarmNode[], current: SwarmNod
 }
 
 /**
- * Returns the reason why the node must not restart now, or null if it may. In a swarm with two managers, the
- * other manager must be available.
+ * Returns the reason why restarting the node now would break quorum, or null if it may restart. In a swarm with
+ * two managers, the other manager must be available even if the user has accepted the loss of quorum.
  */
 export function findQuorumProblem(
   all: readonly SwarmNode[],
@@ -114,15 +115,18 @@ export const findTaskNodes = (tasks: DrainContext['tasks'], serviceId: string): 
   ),
 ]
 
-/** Errors: `engine.conflict` if a drain would separate a task from its data, or cause downtime that was not accepted. */
+/**
+ * Throws `engine.conflict` if draining the node would separate a task from its data, or would cause downtime
+ * that the user has not accepted.
+ */
 export function assertDrainable(
   { node, tasks }: DrainContext,
   moves: readonly ServiceMove[],
   action: UpdateAction,
 ): void {
   for (const { service, to } of moves.filter(hasLocalData)) {
-    // A placement constraint applies to all replicas of a service. It cannot keep each replica on the node that
-    // holds its own data.
+    // A placement constraint can limit a service to the nodes with its data, but it applies to all replicas
+    // alike. It cannot stop a replica from moving to a node that holds another replica's data.
     const dataNodes = findTaskNodes(tasks, service.id)
     if (!to.some(({ id }) => dataNodes.includes(id))) continue
     throw new AppError(

@@ -1,4 +1,5 @@
-// Builds chart series from the history: the total first, then the breakdown, largest first.
+// Builds chart series from the metrics history. Each chart starts with the total, followed by the individual
+// tasks or services from largest to smallest.
 import type { MetricsHistory } from '../../../../shared/model/metrics.ts'
 import { rounded } from '../nodeMetrics.ts'
 import type { HistoryData } from './historyStore.ts'
@@ -13,7 +14,7 @@ const MAX_BREAKDOWN_SERIES = 12
 export type Charts = Pick<MetricsHistory, 'times' | 'cpu' | 'memory' | 'disk' | 'network' | 'byNode'>
 
 /**
- * Per-node series are named by node id.
+ * The series in `byNode` use the node ID as their name.
  * @param cores the node's core count, used to convert task CPU usage to a percentage of the whole node
  */
 export function buildCharts({ times, lines }: HistoryData, subject: Subject, cores: number): Charts {

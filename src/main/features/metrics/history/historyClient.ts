@@ -23,7 +23,10 @@ export interface History {
 }
 
 const fileName = 'swarmdeck.metrics.db'
-/** A month of history for 100 services takes a few MB. With 10,000 tasks, the limit allows one day of per-minute data. */
+/**
+ * A month of history for 100 services takes only a few MB. For a cluster with 10,000 tasks, this size holds
+ * one day of per-minute data.
+ */
 const MAX_FILE_BYTES = 256 * 1024 * 1024
 /** A crashed worker is restarted at most this often. */
 const RESTART_DELAY_MS = 60_000
@@ -31,8 +34,7 @@ const CLOSE_TIMEOUT_MS = 1500
 
 /**
  * The worker starts on first use.
- * @param log a repeated error is logged only once
- * @param thread the path of the worker script
+ * @param log Receives the worker's errors. An error that repeats is logged only once.
  */
 export function openHistory(
   dataDir: string,
@@ -149,7 +151,7 @@ class HistoryThread implements History {
     try {
       return new Worker(this.#file, {
         workerData: { path: this.#path, maxBytes: MAX_FILE_BYTES } satisfies HistoryWorkerData,
-        // Messages are short-lived. Without this limit, V8 lets 50 MB of them accumulate before collecting.
+        // Make V8 collect garbage sooner. Otherwise, 50 MB of already processed messages can accumulate.
         resourceLimits: { maxYoungGenerationSizeMb: 4 },
       })
     } catch (error) {

@@ -70,7 +70,7 @@ describe('the history', () => {
     expect(past.lines[0]?.values.cpu.slice(-7)).toEqual([NaN, 20, 20, 20, 20, 20, 20])
   })
 
-  it('continues a series when its task moves, and shows each node only its part', () => {
+  it('continues a series when its task moves, and charts the task on each node only while it ran there', () => {
     const store = new HistoryStore(null)
     store.add({ connectionId, from: start, to: start + 10_000, samples: [task('1', 'n1', 100), web(100)] })
     store.add({

@@ -26,7 +26,7 @@ export interface StoredBlock extends Block {
 
 /** Every method may throw SQLite errors. */
 export interface BlockFile {
-  /** The subject's blocks that end after `from`. */
+  /** Returns the blocks of a node, service or stack that end after `from`. `grain` is an index into `resolutions`. */
   read(connectionId: string, subject: Subject, grain: number, from: number): StoredBlock[]
   /**
    * Missing values in a block do not overwrite stored values. Another process or an earlier run may have
@@ -41,7 +41,7 @@ export const mergeValues = (newer: Float32Array, older: Float32Array | undefined
     ? newer.map((value, index) => (Number.isNaN(value) ? (older[index] ?? NaN) : value))
     : newer
 
-/** Chart input: for each series with data, one row of values per measure. */
+/** The data from which charts are built. Each series has one value per metric for each entry in `times`. */
 export interface HistoryData {
   readonly times: readonly number[]
   readonly lines: ReadonlyArray<{
@@ -51,7 +51,7 @@ export interface HistoryData {
 }
 
 interface OpenBlock extends Block {
-  /** The index of the slot being filled. `filledMs` is how much of that slot has been measured so far. */
+  /** The index of the time slot that is being filled. `filledMs` is how much of that slot has been measured. */
   slot: number
   filledMs: number
   isDirty: boolean
@@ -80,8 +80,8 @@ export class HistoryStore {
       const line = lines.get(id) ?? { key, blocks: [] }
       lines.set(id, line)
       for (const [grain, { slotMs, keptMs, lasting }] of resolutions.entries()) {
-        // Skip resolutions that are much finer than the poll interval. They would only repeat values, at a cost of
-        // 100 MB an hour for 10,000 services.
+        // Skip a resolution if the data has already expired for it. Also skip the in-memory resolution if it is
+        // much finer than the poll interval: it would only repeat values, using 100 MB an hour for 10,000 services.
         if (to + keptMs < Date.now() || (!lasting && paceMs >= 2 * slotMs)) continue
         for (let slot = Math.floor(from / slotMs); slot * slotMs < to; slot++) {
           const ms = Math.min(to, (slot + 1) * slotMs) - Math.max(from, slot * slotMs)
@@ -143,7 +143,7 @@ export class HistoryStore {
 
   /**
    * Writes changed blocks if this process is the writer, and evicts old blocks from memory.
-   * @throws file errors. Unwritten blocks stay in memory until they expire.
+   * File errors are passed on. Blocks that could not be written stay in memory until they expire.
    */
   flush(now: number, writes: boolean): void {
     const file = writes ? this.#file : null

@@ -10,7 +10,7 @@ const DAY_MS = 24 * HOUR_MS
 export interface Resolution {
   /** Each value is the mean over this interval. */
   readonly slotMs: number
-  /** The number of values per measure in one block. */
+  /** The number of values that one block stores for each metric. */
   readonly slots: number
   readonly keptMs: number
   /** Whether data at this resolution is saved to disk. */
@@ -25,7 +25,10 @@ export const resolutions = [
 
 export const blockMs = ({ slotMs, slots }: Resolution): number => slotMs * slots
 
-/** `lately` and `week` are used to preview alert rules, at full resolution to catch short peaks. */
+/**
+ * `lately` (two days) and `week` are used to preview alert rules. They use the finest stored resolution, so
+ * that short peaks are not averaged away.
+ */
 export type HistoryRange = MetricsRange | 'lately' | 'week'
 
 /**

@@ -5,8 +5,8 @@ export const measures = ['cpu', 'memory', 'networkIn', 'networkOut', 'disk'] as 
 export type Measure = (typeof measures)[number]
 
 /**
- * The number of metrics stored for each kind of series. There are many tasks, so only the metrics in the
- * task charts are stored for them.
+ * How many of the `measures` are stored for each kind of series. A cluster can have many tasks, so a task
+ * series stores only CPU and memory.
  */
 export const measureCounts: Readonly<Record<SeriesKey['kind'], number>> = { node: 5, service: 4, task: 2 }
 

@@ -3,7 +3,7 @@ import type { ClusterState } from '../../../core/state/clusterState.ts'
 import type { MetricsSnapshot } from '../clusterCollector.ts'
 import type { Sample } from './series.ts'
 
-/** Larger clusters record only nodes and services, because the history of 100,000 tasks takes 500 MB. */
+/** Above this task count, only nodes and services are recorded. The history of 100,000 tasks would take 500 MB. */
 export const MAX_RECORDED_TASKS = 10_000
 
 const nullsToNaN = (...values: ReadonlyArray<number | null>): number[] => values.map((value) => value ?? NaN)

@@ -1,4 +1,4 @@
-// The history runs in a worker thread, because SQLite blocks on disk I/O.
+// The metrics history is stored by a worker thread, because SQLite's disk I/O would block the main thread.
 import { parentPort, workerData } from 'node:worker_threads'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { openBlockFile, type OpenBlockFile } from './historyDatabase.ts'
@@ -10,7 +10,7 @@ const FLUSH_INTERVAL_MS = 10 * 60_000
 const EVICT_INTERVAL_MS = 60_000
 
 const port = parentPort
-// oxlint-disable-next-line typescript/no-unsafe-assignment -- a schema would load its library into this thread, too
+// oxlint-disable-next-line typescript/no-unsafe-assignment -- validating the data would load zod into this thread too
 const { path, maxBytes }: HistoryWorkerData = workerData
 if (port === null) throw new Error('The history runs in a worker.')
 
@@ -24,7 +24,7 @@ try {
   post({ kind: 'trouble', text: errorMessage(error) })
 }
 const store = new HistoryStore(file)
-/** Whether this process is the writer. */
+/** Several Swarmdeck processes can share the history file, but only one of them writes to it. */
 let writes = false
 let writtenAt = performance.now()
 
