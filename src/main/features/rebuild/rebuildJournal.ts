@@ -1,5 +1,5 @@
-// Stores the progress of a restore, so that it can resume after an interruption. Progress that can be read
-// from the swarm is not stored.
+// Stores the progress of a restore, so that the restore can resume after an interruption. The journal holds
+// only the information that cannot be read from the swarm.
 import { z } from 'zod'
 import type { Core } from '../../core/core.ts'
 import { storedDocument } from '../../core/store/database.ts'
@@ -7,11 +7,14 @@ import { owners } from '../../core/store/secrets.ts'
 
 const strings = z.record(z.string(), z.string())
 const progressSchema = z.object({
-  /** Identifies the restores that have started but not succeeded. */
+  /** One key for each cluster, stack or node whose restore has started but has not succeeded yet. */
   scopes: z.array(z.string()).default([]),
-  /** New node IDs by old node ID. */
+  /** Maps the ID of each old node to the ID of the node that replaces it. */
   nodes: strings,
-  /** Keyed by `NODE_ID/VOLUME`. `id` is also a label of the volume, and `backup` is the backup's checksum. */
+  /**
+   * The volumes that the restore created, keyed by `NODE_ID/VOLUME`. `id` is a random ID that is also set as
+   * a label on the volume. `backup` is the checksum of the backup that is loaded into the volume.
+   */
   volumes: z.record(z.string(), z.object({ id: z.string(), backup: z.string(), isComplete: z.boolean() })),
 })
 type Progress = z.infer<typeof progressSchema>
@@ -35,11 +38,17 @@ export function createRebuildJournal({ database, secrets }: Core['store'], conne
       const { [key]: _, ...volumes } = read().volumes
       document.write({ ...read(), volumes })
     },
-    /** The values of the database secrets that the restore created, by secret ID. Docker never returns them. */
+    /**
+     * Returns the database usernames and passwords that the restore stored in Docker secrets, by secret ID. A
+     * resumed restore needs these values, and Docker never returns the value of a secret.
+     */
     readLogins,
     saveLogin: (secretId: string, value: string) =>
       secrets.save(owner, 0, JSON.stringify({ ...readLogins(), [secretId]: value })),
-    /** Incomplete volumes stay in the journal, so that no later restore starts a service on them. */
+    /**
+     * Marks a restore as finished, and clears the journal if no other restore is unfinished. Partly restored
+     * volumes stay in the journal, so that a later restore does not start a service with incomplete data.
+     */
     finish: (scope: string): void => {
       const scopes = read().scopes.filter((each) => each !== scope)
       if (scopes.length > 0) {

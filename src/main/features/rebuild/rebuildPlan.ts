@@ -9,7 +9,10 @@ import { toAppError } from '../../core/docker/toAppError.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { placementOf, type NodeMapping, type OldNode } from './nodeMapping.ts'
 
-/** Describes the cluster, stack or node to restore, before the user has confirmed the node mapping. */
+/**
+ * The cluster, stack or node to restore. Call `plan` once the user has chosen which new node replaces each
+ * old node.
+ */
 export interface RebuildSource {
   readonly nodes: ReadonlyArray<OldNode & { readonly data: string[] }>
   readonly missingSecrets: RebuildProposal['secrets']
@@ -22,11 +25,11 @@ export interface RebuildPlan {
   readonly consequences: readonly Consequence[]
   readonly risks: DataRisk[]
   readonly steps: readonly Step[]
-  /** True if the original services still exist and nothing else is absent. */
+  /** True if there is nothing to restore, because the original services and objects still exist. */
   readonly hasNoEffect?: boolean
-  /** The result if every step succeeds. */
+  /** The message to show if every step succeeds. */
   readonly result: string
-  /** The steps add outcomes that the plan cannot predict. These are appended to the result. */
+  /** Messages that the steps add while they run. They are shown after `result`. */
   readonly outcomes?: readonly string[]
 }
 
@@ -54,7 +57,7 @@ export function isolateFailures(): (services: readonly string[], step: Step) => 
   })
 }
 
-/** Returns no consequence for an empty list. */
+/** Builds a preview item that lists the names. Returns an empty array if there are no names. */
 export const describeList = (
   tone: Consequence['tone'],
   label: string,

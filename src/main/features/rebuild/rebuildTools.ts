@@ -8,21 +8,21 @@ import type { VolumeRelocation } from '../storage/index.ts'
 import type { RebuildJournal } from './rebuildJournal.ts'
 
 export interface RebuildTools extends AppTools, BackupTools {
-  /** The journal of the connection's unfinished restore. */
+  /** Returns the saved progress of any unfinished restore on this cluster. */
   rebuildJournal(): RebuildJournal
   destinationNames(): readonly string[]
-  /** The backups from the last listing of each destination, newest first. */
+  /** Returns the backups that were found when each backup destination was last listed, newest first. */
   cachedBackups(): readonly StoredBackup[]
-  /** Assigns the earlier backups of a volume to its replacement. */
+  /** Transfers the backup history of a volume to the volume that replaces it. */
   moveHistory(relocation: VolumeRelocation): void
   readonly rules: Pick<RuleTransfer, 'find' | 'import'>
-  /** Saves the credentials for servers that have none yet. */
+  /** Saves the backup's registry and Git credentials. Credentials that are already saved are kept. */
   adoptCredentials(saved: Pick<ClusterDefinition, 'registries' | 'gitServers'>): Promise<void>
 }
 
 export type RebuildAction = ActionOf<'cluster.rebuild'>
 
 export interface RebuildContext extends ActionContext<RebuildTools> {
-  /** A preview repeats every few seconds, so it uses the cached list of backups. */
+  /** Previews refresh every few seconds, so they use the cached list of backups instead of fetching it. */
   readonly isPreview?: boolean
 }

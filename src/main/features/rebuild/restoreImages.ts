@@ -1,4 +1,4 @@
-// Restores the images that no registry has.
+// Restores the images that cannot be pulled from a registry.
 import { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { readAppRecord } from '../../../shared/apps/appRecord.ts'
@@ -23,7 +23,7 @@ interface ImageRestore {
   readonly nodes: readonly SwarmNode[]
 }
 
-/** Stores the spec with the restored image in `specs`. */
+/** Creates a step that restores a service's image. The step updates `specs` to refer to that image. */
 export const restoreImageStep = (
   { spec, archive, nodes }: ImageRestore,
   specs: Map<string, RawSpec>,
@@ -38,7 +38,7 @@ export const restoreImageStep = (
       specs.set(spec.Name, yield* restoreAppImage({ spec, record, loadArchive }, tools, steps, signal))
       return { state: 'done', detail: '' }
     }
-    // A loaded image has no digest.
+    // An image that is loaded from an archive has no registry digest, so refer to it by tag only.
     const [tag = ''] = imageOf(spec).split('@')
     for (const node of nodes) {
       yield { detail: `Loading the image on ${node.hostname}` }
@@ -78,7 +78,8 @@ async function loadImage(
   if (reason !== undefined)
     throw new AppError('engine.failed', `${node.hostname} could not load ${tag}: ${reason}.`)
   if (tag.startsWith('sha256:')) return
-  // The ID depends on the node's image store.
+  // Prefer the image ID that Docker reports. It can differ from the saved ID if this node uses a different
+  // image store (classic or containerd).
   const id = /Loaded image ID: (sha256:\w+)/.exec(output)?.[1] ?? imageId
   await engineRequest(
     engine,

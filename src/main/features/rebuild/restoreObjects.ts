@@ -1,4 +1,5 @@
-// Recreates node labels, networks, configs, secrets and volumes with driver options. Existing objects never change.
+// Recreates node labels, networks, configs and secrets, as well as the volumes that have driver options.
+// Objects that already exist are never overwritten.
 import { BlockList, isIPv6 } from 'node:net'
 import { imageLabelPrefix } from '../../../shared/apps/appRecord.ts'
 import type { ClusterDefinition, SavedObject } from '../../../shared/model/clusterDefinition.ts'
@@ -119,7 +120,12 @@ export function planObjects(input: ObjectsInput, tools: RebuildTools) {
   )
   const notes = [
     ...describeList('ok', 'Node labels', labelNames),
-    ...describeList('warn', 'Node labels that are not added', skipped, 'They could move existing services.'),
+    ...describeList(
+      'warn',
+      'Node labels that are not added',
+      skipped,
+      'Adding these labels could move existing services to other nodes.',
+    ),
     ...describeList('ok', 'Networks', namesOf(networks)),
     ...describeList('ok', 'Configs', namesOf(configs)),
     ...describeList('ok', 'Secrets', namesOf(known)),
@@ -133,13 +139,13 @@ export function planObjects(input: ObjectsInput, tools: RebuildTools) {
       'warn',
       'Networks that get a new subnet',
       namesOf(networks.filter(hasConflict)),
-      'Their subnets are in use in this cluster.',
+      'Their original subnets are already in use in this cluster.',
     ),
     ...describeList(
       'warn',
       'Existing secrets and configs keep their values',
       reused,
-      'If the restore asks for one of them, enter its current value.',
+      'If you are asked for the value of one of these secrets, enter the value that it has now.',
     ),
     ...describeList('warn', 'Unused secrets without a saved value are skipped', namesOf(unknown)),
   ]

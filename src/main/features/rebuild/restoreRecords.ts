@@ -1,5 +1,5 @@
-// Restores the stack files and automation rules that Swarmdeck stores. Their node references are updated
-// to the new nodes.
+// Restores the stack files and automation rules that Swarmdeck stores. References to old nodes are replaced
+// with references to the new nodes.
 import { createHash, randomUUID } from 'node:crypto'
 import type { TransferredRevision } from '../../../shared/model/alwaysOn.ts'
 import { automationRule, type AutomationRule } from '../../../shared/model/automation.ts'
@@ -34,8 +34,8 @@ export function mapStackFiles(
         nodeVariables.has(name) ? prefix + mapReference(value, mapping) : line,
     )
   return {
-    // Change only Compose files. Any other file may be the source of a config and must still match the
-    // restored config.
+    // Change only Compose files and .env files. Any other file may be the source of a Docker config, so its
+    // content must still match the restored config.
     files: files.map((file) => {
       if (compose.includes(file.path)) return { ...file, text: mapConstraints(file.text, mapping) }
       return /(?:^|\/)\.env$/.test(file.path) ? { ...file, text: mapEnvFile(file.text) } : file
@@ -53,8 +53,8 @@ function mapRevision(saved: TransferredRevision, specs: readonly RawSpec[], mapp
   const document = revisionDocument.parse(saved.document)
   const { files, variables } = mapStackFiles(document.source, saved.variables, mapping)
   const readDigests = (spec: RawSpec) => digestsOf(serviceFields(canonicalizeSpec(spec, new Map())))
-  // Update the stored digests too. Otherwise, the next deploy plan would report the new constraints as
-  // manual changes.
+  // Each revision stores hashes of the deployed fields to detect manual changes. Update the hashes too, or
+  // the next deploy plan would report the new constraints as manual changes.
   for (const spec of specs) {
     const deployed = document.digests[spec.Name]
     if (deployed === undefined) continue
@@ -70,7 +70,10 @@ function mapRevision(saved: TransferredRevision, specs: readonly RawSpec[], mapp
   return { ...saved, revision, document: { ...document, source: { ...document.source, files } }, variables }
 }
 
-/** If the stack already has a history in this swarm, only the latest saved revision is added to it. */
+/**
+ * Imports a stack's revisions from the backup. If the stack already has revisions in this swarm, only the
+ * backup's latest revision is imported.
+ */
 export async function restoreRevisions(
   { name, revisions }: ClusterDefinition['stacks'][number],
   {

@@ -29,9 +29,9 @@ export interface VolumeRestore {
   readonly node: SwarmNode
   readonly volume: string
   readonly labels: Readonly<Record<string, string>>
-  /** The names of the services that must wait for the data. */
+  /** The names of the services that must not start until this volume is restored. */
   readonly services: readonly string[]
-  /** Set if the volume is a network share, which gets the backup only if it is empty. */
+  /** Set if the volume is a network share. The backup is restored only if the share is empty. */
   readonly share?: { readonly address: string; readonly volume: DriverConfig }
   readonly passwords?: readonly DatabaseLogin[]
 }
@@ -46,8 +46,10 @@ export async function listBackups(
 }
 
 /**
- * A volume that an interrupted restore created is `restored` or `incomplete`. Any other existing volume is
- * `foreign`.
+ * Checks whether the volume exists on the node, and where its data came from:
+ * - `restored`: an earlier attempt fully restored this backup into the volume.
+ * - `incomplete`: an earlier attempt created the volume but did not finish restoring it.
+ * - `foreign`: the volume was not created by the restore, or it holds a different backup.
  */
 export async function readVolumeState(
   {
@@ -102,8 +104,8 @@ export function restoreVolumeStep(
       if (server === null && image !== null) {
         yield { detail: 'Pulling the image' }
         const engine = await (await tools.nodeHost(node.id, signal)).engine(signal)
-        // Pull an image for the helper container, because a new node has none. Ignore a failed pull, because the
-        // helper can use any image on the node.
+        // The restore runs in a helper container, and a new node has no image to start that container from. A
+        // failed pull is ignored, because the container can also use any other image on the node.
         await pullImage(engine, image, tools.logins, signal).catch(() => signal.throwIfAborted())
       }
       const id = randomUUID()

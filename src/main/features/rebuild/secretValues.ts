@@ -13,7 +13,10 @@ import { createRegistryLogin, labelsOf, variablesOf } from '../apps/index.ts'
 import type { DatabaseLogin } from '../backups/index.ts'
 import type { LiveSwarm } from '../stacks/index.ts'
 
-/** The account variables of the official database images. Each variable also has a `_FILE` variant. */
+/**
+ * The environment variables that define user accounts in the official database images. Each variable also has
+ * a `_FILE` variant, which reads the value from a file.
+ */
 const ACCOUNTS = [
   { passwords: ['POSTGRES_PASSWORD'], users: ['POSTGRES_USER'], defaultUser: 'postgres' },
   { passwords: ['MARIADB_ROOT_PASSWORD', 'MYSQL_ROOT_PASSWORD'], users: [], defaultUser: 'root' },
@@ -45,14 +48,14 @@ function findAccounts(spec: RawSpec) {
 }
 
 export interface ChangedLogin extends DatabaseLogin {
-  /** The path of the password in the database's container. */
+  /** The path of the password file in the database's container. */
   readonly file: string
 }
 
 export interface SecretValues {
-  /** In base64, by secret name. */
+  /** The base64-encoded values, by secret name. */
   readonly values: ReadonlyMap<string, string>
-  /** The secrets that the user must enter, whether or not they have been entered. */
+  /** The secrets whose values must come from the user. A secret stays listed after its value is entered. */
   readonly missing: RebuildProposal['secrets']
   /** The names of the secrets that hold a database's user or password. */
   readonly loginSecrets: ReadonlySet<string>
@@ -64,7 +67,7 @@ interface SecretSources {
   readonly specs: readonly RawSpec[]
   readonly live: Pick<LiveSwarm, 'secrets' | 'services'>
   readonly entered: Readonly<Record<string, string>>
-  /** Values by secret ID, from an unfinished restore. */
+  /** The values that an interrupted restore saved in its journal, by secret ID. */
   readonly journaled: Readonly<Record<string, string>>
 }
 
@@ -108,7 +111,7 @@ export async function resolveSecrets({
     values.set(name, value)
     if (value !== original) changed.add(name)
   }
-  // The images read these files with a shell, which drops trailing newlines.
+  // The database images read secret files with a shell, which drops trailing newlines. Do the same here.
   const readText = (name: string): string =>
     Buffer.from(values.get(name) ?? '', 'base64')
       .toString()

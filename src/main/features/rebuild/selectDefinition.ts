@@ -1,4 +1,4 @@
-// Reduces a cluster definition to the objects that a restore recreates.
+// Filters a backed-up cluster definition down to the objects that should be restored.
 import { readPreviewMark } from '../../../shared/apps/appPreviews.ts'
 import { readCanaryRecord } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -15,7 +15,10 @@ export function isTemporary({ spec }: SavedObject): boolean {
   return readCanaryRecord(labels) !== null || readPreviewMark(labels) !== null
 }
 
-/** Keeps the stack's objects and the external objects that its services use. Errors: `input.invalid`. */
+/**
+ * Returns a definition with only the stack's objects and the external objects that its services use. Throws
+ * `input.invalid` if the backup does not contain the stack.
+ */
 export function selectStack(definition: ClusterDefinition, stack: string): ClusterDefinition {
   if (definition.stack === stack) return definition
   const services = definition.services.filter((each) => each.stack === stack)

@@ -11,8 +11,8 @@ const authResponse = z.looseObject({ Status: z.string().nullish(), IdentityToken
 const httpError = z.looseObject({ statusCode: z.number() })
 
 /**
- * Returns the identity token that replaces the password, if the registry issues one.
- * Errors: `registry.refused`, `registry.unreachable` and connection errors. None contains the password.
+ * Some registries issue an identity token to use instead of the password. If so, the token is returned.
+ * Throws `registry.refused`, `registry.unreachable` or a connection error. Errors never contain the password.
  */
 export async function checkCredentials(
   engine: Engine,
@@ -50,7 +50,7 @@ export async function checkCredentials(
       )
     }
     throw new AppError('registry.unreachable', `Docker cannot log in to ${server}: ${message}`, {
-      hint: 'Check the registry’s address, and that the connected node can reach it.',
+      hint: 'Check that the registry’s address is correct and that the node Swarmdeck is connected to can reach it.',
     })
   }
 }

@@ -24,13 +24,13 @@ type ConfigFile = z.infer<typeof configFile>
 
 const dockerHub = 'https://index.docker.io/v1/'
 
-/** Describes stored credentials without their secret. */
+/** Describes a set of stored credentials, without the password or token. */
 export interface DockerCredentialEntry {
-  /** Empty if the default helper failed to list its registries. */
+  /** Empty if this entry only reports that the default credential helper (`credsStore`) failed. */
   readonly server: string
   readonly username: string
   readonly source: 'dockerConfig' | 'helper'
-  /** The helper's name, the path of config.json, or the environment variable. */
+  /** Where the credentials are stored: a credential helper's name, a file path or a variable name. */
   readonly from: string
   /** The credential helper's error message, or null. */
   readonly trouble: string | null
@@ -44,18 +44,19 @@ export interface CredentialLookup {
 
 /** Nothing is cached, and credentials are never logged. */
 export interface DockerCredentials {
-  /** @param server as written in image names, such as `docker.io` or `registry.example.com:5000` */
+  /** @param server the registry as written in image names, such as `docker.io` or `example.com:5000` */
   get(server: string): Promise<CredentialLookup>
   /** Sorted by server. */
   list(): Promise<readonly DockerCredentialEntry[]>
 }
 
-/** Docker Hub authenticates under its legacy index address. */
+/** Docker identifies Docker Hub credentials by the legacy index URL instead of `docker.io`. */
 export const toAuthAddress = (server: string): string => (server === 'docker.io' ? dockerHub : server)
 
 export function createDockerCredentials(deps: HelperDeps): DockerCredentials {
   const path = join(deps.env['DOCKER_CONFIG'] ?? join(deps.homeDir, '.docker'), 'config.json')
-  // This variable holds config.json content. Its `auths` take precedence over the file, as in the Docker CLI.
+  // This environment variable has the same format as config.json. As in the Docker CLI, its credentials take
+  // precedence over the credentials in the file.
   const variable = 'DOCKER_AUTH_CONFIG'
   const envConfig = parseConfig(deps.env[variable] ?? '')
   return {
@@ -104,7 +105,7 @@ async function listHelperEntries(helper: string, deps: HelperDeps): Promise<Dock
   if (trouble !== null) return [{ server: '', username: '', ...common }]
   return (
     Object.entries(value ?? {})
-      // Docker Desktop stores its own tokens next to the credentials.
+      // Skip Docker Desktop's access and refresh tokens, which are not registry credentials.
       .filter(([key]) => key !== '' && !/\/(?:access|refresh)-token\/?$/.test(key))
       .map(([key, username]) => ({
         server: normalizeRegistry(key),
@@ -145,7 +146,10 @@ const readConfig = async (path: string): Promise<ConfigFile | null> =>
 /** Returns null for a config that Docker would reject. */
 const parseConfig = (json: string): ConfigFile | null => configFile.safeParse(tryParseJson(json)).data ?? null
 
-/** Prefers the key that Docker itself writes, then any other name for the same registry. */
+/**
+ * Finds a registry's entry in config.json. The same registry can appear under several spellings of its
+ * address. The spelling that `docker login` writes is preferred.
+ */
 function entryOf<T>(entries: Readonly<Record<string, T>> | null | undefined, server: string) {
   const all = Object.entries(entries ?? {})
   return (
@@ -185,7 +189,7 @@ interface HelperResult<T> {
 }
 
 interface HelperCredentials {
-  /** `<token>` if the secret is an identity token. */
+  /** The literal text `<token>` if `secret` is an identity token instead of a password. */
   readonly username: string
   readonly secret: string
 }

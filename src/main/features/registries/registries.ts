@@ -1,4 +1,4 @@
-// Manages the registry credentials saved in Swarmdeck, and lists those of the local Docker CLI.
+// Manages the registry credentials saved in Swarmdeck. Also lists the local Docker CLI's credentials.
 import { AppError } from '../../../shared/errors.ts'
 import { registrySecret, type RegistryLogin, type RegistrySecret } from '../../../shared/model/registry.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -12,16 +12,20 @@ export interface Registries {
   list(): Promise<RegistryLogin[]>
   /** Returns null if no credentials are saved or they can no longer be decrypted. */
   saved(server: string): RegistryAuthConfig | null
-  /** Saves nothing on failure. Errors: `registry.*` and connection errors. */
+  /** Verifies the credentials and saves them if they work. Throws `registry.*` or a connection error. */
   logIn(engine: Engine, input: CredentialsInput, signal: AbortSignal): Promise<RegistryLogin>
   /**
    * Saves credentials that another Swarmdeck instance has verified. If the registry already has credentials,
    * this keeps them and returns false.
    */
   adopt(server: string, username: string, secret: RegistrySecret): Promise<boolean>
-  /** Errors: `engine.notFound` if there are no credentials, `registry.helperFailed`, `registry.*`. */
+  /**
+   * Checks that the registry accepts the stored credentials. Throws `engine.notFound` if there are no
+   * credentials, `registry.helperFailed` if the credential helper fails, and other `registry.*` errors if the
+   * login fails.
+   */
   test(engine: Engine, server: string, signal: AbortSignal): Promise<{ detail: string }>
-  /** Errors: `engine.notFound`. */
+  /** Throws `engine.notFound` if Swarmdeck has no saved credentials for the registry. */
   logOut(server: string): void
 }
 
@@ -39,11 +43,11 @@ export function createRegistries(parts: {
   const { table, secrets, docker } = parts
 
   const saved = (server: string): RegistryAuthConfig | null => {
-    const known = table.get(server)
-    const secretJson = known === null ? null : secrets.get(owners.registry(server))
-    if (known === null || secretJson === null) return null
+    const registry = table.get(server)
+    const secretJson = registry === null ? null : secrets.get(owners.registry(server))
+    if (registry === null || secretJson === null) return null
     const secret = registrySecret.parse(JSON.parse(secretJson))
-    return { username: known.username, ...secret, serveraddress: toAuthAddress(server) }
+    return { username: registry.username, ...secret, serveraddress: toAuthAddress(server) }
   }
 
   const known = async (server: string): Promise<CredentialLookup> => {

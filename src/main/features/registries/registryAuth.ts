@@ -13,7 +13,7 @@ import { parseImage } from '../../core/docker/imageReference.ts'
  */
 const HELPER_BACKOFF_MS = 60_000
 
-/** @param saved returns Swarmdeck's credentials, which take precedence over the Docker CLI's */
+/** @param saved looks up the credentials saved in Swarmdeck, which are tried before the Docker CLI's */
 export function createRegistryAuthLookup(
   deps: Pick<AppDeps, 'homeDir' | 'env' | 'log'>,
   saved: (server: string) => RegistryAuthConfig | null = () => null,

@@ -3,7 +3,10 @@
 import { parseImage } from '../../core/docker/imageReference.ts'
 import { imageOf, type RawService } from '../../core/state/read/rawService.ts'
 
-/** The value for `registryAuthFrom`. Null if neither spec uses the new image's registry. */
+/**
+ * Docker's `registryAuthFrom` parameter, which selects the spec to take the credentials from. Null if the new
+ * image's registry is used by neither the current nor the previous spec.
+ */
 export type RegistryAuthSource = 'spec' | 'previous-spec' | null
 
 /** @param previousImage empty if the service was never updated */
@@ -22,7 +25,10 @@ export const registryAuthSourceOf = (
   image: string,
 ): RegistryAuthSource => getRegistryAuthSource(image, imageOf(spec), previous ? imageOf(previous) : '')
 
-/** Base64 for `{}`, which `docker service update --with-registry-auth` sends if the user is not logged in. */
+/**
+ * Empty credentials (`{}` in base64). `docker service update --with-registry-auth` sends the same value if
+ * the user is not logged in.
+ */
 const emptyAuth = 'e30='
 
 /** @param registryAuth the X-Registry-Auth header, or undefined to keep the service's credentials */

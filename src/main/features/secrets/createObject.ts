@@ -6,7 +6,7 @@ import { postObject } from './rawObject.ts'
 
 export type CreateObjectAction = ActionOf<'secret.create' | 'config.create'>
 
-/** Errors: `object.name` if the name is taken, `input.invalid` on `data` if it is empty or too large. */
+/** Throws `object.name` if the name is taken, and `input.invalid` if `data` is empty or too large. */
 export async function createObject(
   engine: Engine,
   action: CreateObjectAction,

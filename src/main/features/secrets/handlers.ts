@@ -1,5 +1,5 @@
-// Secrets and configs are not cached. Each request reads them from Docker, and a watch reads them again on
-// each event.
+// Secrets and configs are not cached. Each request reads them from Docker. The `watch` handlers read them
+// again whenever Docker reports a change.
 import type { Handlers } from '../../../shared/contract/index.ts'
 import type { ObjectKind } from '../../../shared/model/swarmObject.ts'
 import { getObject, listObjects, readConfig } from '../../core/state/read/swarmObjects.ts'

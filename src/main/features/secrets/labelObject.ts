@@ -1,4 +1,4 @@
-// Docker allows only the labels of a secret or config to be changed.
+// Changes the labels of a secret or config. Docker does not allow any other field to be updated.
 import { setTimeout as wait } from 'node:timers/promises'
 import { labelChanges } from '../../../shared/swarm/labelChanges.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -17,7 +17,7 @@ const MAX_ATTEMPTS = 6
 
 /**
  * Sends the current spec with the new labels to POST /secrets/{id}/update or /configs/{id}/update.
- * Errors: `engine.conflict` if the current labels no longer match `from`.
+ * Throws `engine.conflict` if the current labels no longer match `action.from`.
  */
 export async function labelObject(
   engine: Engine,

@@ -4,7 +4,10 @@ import { AppError, assertNever } from '../../../shared/errors.ts'
 import type { ObjectData } from '../../../shared/actions/secrets.ts'
 import type { ObjectKind } from '../../../shared/model/swarmObject.ts'
 
-/** SwarmKit's size limits, minus one byte. Older Docker versions apply the secret limit to configs too. */
+/**
+ * A value must be smaller than SwarmKit's limit, so the maximum is one byte less. Older Docker versions apply
+ * the lower limit for secrets to configs too.
+ */
 export const MAX_OBJECT_BYTES: Readonly<Record<ObjectKind, number>> = {
   secret: 500 * 1024 - 1,
   config: 1000 * 1024 - 1,
@@ -20,7 +23,7 @@ const alphabets = {
 
 /**
  * Returns the content as bytes, generating a value if requested.
- * Errors: `input.invalid` on `data` if the content is empty, too large or redacted.
+ * Throws `input.invalid` if the content is empty, too large or redacted.
  */
 export function objectBytes(kind: ObjectKind, data: ObjectData): Buffer {
   const bytes = bytesOf(data)
@@ -46,7 +49,7 @@ function bytesOf(data: ObjectData): Buffer {
       )
     }
     case 'version':
-      throw invalidDataError('An existing version can only be specified for a rotation.')
+      throw invalidDataError('You can select an existing version only when you rotate a secret or config.')
     case 'hidden':
       throw invalidDataError('The value was redacted from the recorded action. Enter it again.')
     default:
@@ -57,7 +60,10 @@ function bytesOf(data: ObjectData): Buffer {
 const invalidDataError = (message: string): AppError =>
   new AppError('input.invalid', message, { field: 'data' })
 
-/** Docker may echo its input in an error. Returns a copy of the error without the value or the cause. */
+/**
+ * Returns a copy of the error with the secret value removed, because Docker may echo its input in an error
+ * message. The error's `cause` is dropped for the same reason.
+ */
 export function redactValue(error: unknown, bytes: Buffer): unknown {
   if (!(error instanceof AppError)) return new AppError('internal', 'Docker returned an unexpected response.')
   const encodings = [

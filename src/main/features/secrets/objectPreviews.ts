@@ -14,7 +14,7 @@ import { assertUnused } from './removeObjects.ts'
 
 const nonDestructive = { destructive: false, typedName: null, note: null }
 
-/** Errors: `object.name` if the name is taken. */
+/** Throws `object.name` if the name is taken. */
 export function createObjectPreview(action: CreateObjectAction, all: readonly SwarmObject[]): PreviewBody {
   const kind: ObjectKind = action.kind === 'secret.create' ? 'secret' : 'config'
   const { name } = action
@@ -49,7 +49,7 @@ export function createObjectPreview(action: CreateObjectAction, all: readonly Sw
             )
           : consequence(
               'idle',
-              'Anyone with access to a manager can read it.',
+              'Anyone with access to a manager can read this config.',
               'Use a secret for sensitive data.',
             ),
     ],
@@ -80,7 +80,7 @@ export function labelObjectPreview(
   }
 }
 
-/** Errors: `object.inUse`. */
+/** Throws `object.inUse` if a service uses any of the objects. */
 export function removeObjectsPreview(kind: ObjectKind, objects: readonly SwarmObject[]): PreviewBody {
   assertUnused(kind, objects)
   const names = objects.map(({ name }) => name)

@@ -15,7 +15,7 @@ const rawObject = z.looseObject({
 })
 export type RawObject = z.infer<typeof rawObject>
 
-/** Errors: `engine.notFound`. */
+/** Throws `engine.notFound` if the secret or config does not exist. */
 export async function readObject(
   engine: Engine,
   kind: ObjectKind,
@@ -38,8 +38,8 @@ export interface NewObject {
 const createResponse = z.looseObject({ ID: z.string() })
 
 /**
- * POST /secrets/create or /configs/create. Errors: `object.name` on `name` if it is taken, `engine.invalid`.
- * Errors never contain the value.
+ * Creates a secret or config and returns its ID. Throws `object.name` if the name is taken, and
+ * `engine.invalid` if Docker rejects the request. Error messages never contain the value.
  */
 export async function postObject(
   engine: Engine,
@@ -67,7 +67,7 @@ export async function postObject(
   }
 }
 
-/** If the connection was lost before Docker responded, the object may exist anyway. */
+/** If the connection was lost before Docker responded, adds a hint that the object may have been created. */
 function addMayExistHint(kind: ObjectKind, name: string, error: unknown): unknown {
   if (!(error instanceof AppError) || error.code !== 'link.lost') return error
   return new AppError(error.code, error.message, {
@@ -78,7 +78,7 @@ function addMayExistHint(kind: ObjectKind, name: string, error: unknown): unknow
 export const nameTakenError = (kind: ObjectKind | 'network', name: string): AppError =>
   new AppError('object.name', `A ${kind} named ${name} already exists.`, { field: 'name' })
 
-/** DELETE /secrets/{id} or /configs/{id}. Errors: `engine.notFound`, `object.inUse`. */
+/** Throws `engine.notFound` if the object does not exist, and `object.inUse` if a service uses it. */
 export async function deleteObject(
   engine: Engine,
   kind: ObjectKind,

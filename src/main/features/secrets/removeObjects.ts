@@ -10,8 +10,9 @@ import { deleteObject } from './rawObject.ts'
 export type RemoveObjectsAction = ActionOf<'secret.remove' | 'config.remove'>
 
 /**
- * Removes nothing if any of the objects is in use. Errors: `object.inUse` (with the services in
- * `details.users`), `engine.notFound`. After a partial failure, the error lists the objects already removed.
+ * Checks all objects before removing any. Throws `engine.notFound` if an object does not exist. Throws
+ * `object.inUse` if an object is in use, and lists the services in `details.users`. If a removal fails
+ * partway, the error message lists the objects that were already removed.
  */
 export async function removeObjects(
   engine: Engine,
@@ -52,7 +53,7 @@ export async function removeObjects(
   }
 }
 
-/** Resolves IDs or names and drops duplicates. Errors: `engine.notFound`. */
+/** Finds objects by name or ID, without duplicates. Throws `engine.notFound` if an object does not exist. */
 export function resolveObjects(
   kind: ObjectKind,
   all: readonly SwarmObject[],
@@ -66,7 +67,7 @@ export function resolveObjects(
   return [...new Set(found)]
 }
 
-/** Errors: `object.inUse`, listing the services that use each object. */
+/** Throws `object.inUse` if any object is in use. The error lists the services that use each object. */
 export function assertUnused(kind: ObjectKind, objects: readonly SwarmObject[]): void {
   const used = objects.filter(({ users }) => users.length > 0)
   const [first] = used

@@ -1,6 +1,6 @@
 // Rotates a secret or config: creates a new version, updates the services one at a time, then removes unused
 // old versions. If a service fails to update, the rotation stops and reports which version each service uses.
-// Rotating again with the existing new version resumes from that point.
+// To resume a stopped rotation, the user rotates again and selects the version that was already created.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { ObjectKind } from '../../../shared/model/swarmObject.ts'
@@ -33,7 +33,10 @@ import {
   type RotationPlan,
 } from './rotationPlan.ts'
 
-/** Creates the new version before the first step. Errors: `object.name`; see also planRotation, objectBytes. */
+/**
+ * Creates the new version immediately, and returns the steps that update the services. Throws `object.name`
+ * if the new name is taken. Errors from `planRotation` and `toObjectBytes` are passed on.
+ */
 export async function rotateObject(
   engine: Engine,
   action: RotateAction,
@@ -135,7 +138,7 @@ function pruneStep({ kind }: RotationPlan, object: ObjectRef): Step {
  * A rotation can be undone only if all of these are true:
  * - All updated services used the same previous version.
  * - The rotation keeps that version.
- * - No other service already used the new version. The undo would switch that service too.
+ * - No other service already used the new version. An undo would wrongly switch that service too.
  */
 function undoOf({ kind, to, existing, affected, kept }: RotationPlan): AcceptedAction['undo'] {
   if (existing !== null && existing.users.length > 0) return null
@@ -165,8 +168,8 @@ interface VersionChange {
 }
 
 /**
- * @param onMoved called if the service's spec ends up with the new version, even if its tasks have not
- * converged
+ * @param onMoved called if the service's spec refers to the new version when the step ends, even if some
+ * tasks still use the old version
  */
 function moveServiceStep(
   move: VersionChange,
@@ -192,7 +195,7 @@ function moveServiceStep(
         for (;;) {
           // Do not wait for jobs: a slow or failing job must not block the rotation of other services.
           const result = yield* watch(tools, signal, watchServiceUpdate(id, false, { skipJob: true }))
-          // Docker has accepted the update and will finish it even though the rotation stopped.
+          // The rotation was stopped, but Docker has already accepted this update and will finish it.
           if (result === null) {
             onMoved()
             return { state: 'stopped' }
@@ -207,11 +210,12 @@ function moveServiceStep(
           }
           const current = yield* retryRequest(tools, signal, (engine, each) => readService(engine, id, each))
           if (current === null) return { state: 'stopped' }
-          // After an unrelated change, such as scaling, the service still has to converge on the new version.
+          // Someone made an unrelated change, such as scaling the service. The spec still refers to the new
+          // version, so keep waiting for the tasks.
           if (usesOnlyNew(current.value.Spec, move)) continue
           return {
             state: 'superseded',
-            detail: `Someone else changed ${name} to stop using ${to.name} during the rotation`,
+            detail: `During the rotation, someone else changed ${name} to stop using ${to.name}`,
           }
         }
       } catch (error) {
@@ -224,7 +228,7 @@ function moveServiceStep(
 
 const updateFailedError = (name: string, detail: string): AppError =>
   new AppError('engine.failed', `${name} failed to update to the new version. ${detail}.`, {
-    hint: 'Check the service. To continue, rotate again with the existing new version. To revert, rotate to the old version.',
+    hint: 'Check the service. To continue, rotate again and select the version that was just created. To revert, rotate to the old version.',
   })
 
 const usesOnlyNew = (spec: RawSpec, { kind, oldIds, to }: VersionChange): boolean =>
@@ -232,10 +236,10 @@ const usesOnlyNew = (spec: RawSpec, { kind, oldIds, to }: VersionChange): boolea
   replaceReferences(spec, kind, new Set([to.id]), to) !== null
 
 /**
- * Sends nothing if the service already uses the new version, for example after a lost response. If its update
- * is paused, the spec is sent unchanged, which resumes the update.
- * @returns `runsNowhere` if the service is global and has no eligible node, so there are no tasks to wait
- * for
+ * Updates the service to use the new version. No update is sent if the service already uses that version,
+ * which can happen when a request is retried. The exception is a paused update: the unchanged spec is sent
+ * again to resume it.
+ * @returns `runsNowhere` for a global service with no eligible node, which has no tasks to wait for
  */
 async function switchVersion(
   engine: Engine,
@@ -271,8 +275,8 @@ const privileges = z
   .nullish()
 
 /**
- * Replaces each reference to an ID in `from` with a reference to `to`, keeping its target path, owner and mode.
- * Returns null if the spec has no such references.
+ * Replaces the spec's references to the secrets or configs in `from` with references to `to`. The target
+ * path, owner and mode stay the same. Returns null if there is nothing to replace.
  */
 export function replaceReferences(
   spec: RawSpec,

@@ -25,7 +25,7 @@ describe.skipIf(!canStartLab)('a rotation, on the lab', () => {
 
   const docker = async (...args: string[]): Promise<string> =>
     (await lab.exec('node1', 'docker', ...args)).trim()
-  /** Avoids node1, which the tests disconnect and kill. */
+  /** Creates a service that never runs on node1, because the tests disconnect and kill that node. */
   const createService = (name: string, secret: string, ...flags: string[]): Promise<string> => {
     const placement = [
       '--constraint',
@@ -127,7 +127,7 @@ describe.skipIf(!canStartLab)('a rotation, on the lab', () => {
     const secret = action === 'pause' ? 'pickpw' : 'backpw'
     await swarmdeck.runToEnd(connection, { kind: 'secret.create', name: secret, data: text('good') })
     const picky = `sh -c 'grep -q good /run/secrets/pw && exec sleep 9999'`
-    // Docker treats the update as successful if the task exits only after the monitor period.
+    // The task must exit within the monitor period, or Docker treats the update as successful.
     const policy = ['--update-failure-action', action, '--update-monitor', '5s']
     await createService(`${secret}-a`, secret, '--entrypoint', picky, ...policy)
     await createService(`${secret}-b`, secret)

@@ -77,7 +77,7 @@ describe('a rotation', () => {
     expect([plan.to, names(plan.kept), names(plan.pruned)]).toEqual(['db_v3', ['db'], ['db_v2']])
   })
 
-  it('ignores a secret that is only named like an older version, and its services', () => {
+  it('ignores an unrelated secret whose name looks like an older version, and does not update its services', () => {
     const generations = [secret('api-v1', [user('old')]), secret('api-v2', [user('new')])]
     const plan = planRotation(rotate('api-v2', 0), generations)
     expect([plan.to, names(plan.affected), names(plan.pruned)]).toEqual(['api-v3', ['new'], ['api-v2']])

@@ -1,4 +1,4 @@
-// The equivalent Docker commands for a rotation. The new value is read from stdin.
+// Builds the Docker CLI commands that perform the same rotation. They read the new value from stdin.
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { getInheritedLabels, type AffectedService, type RotationPlan } from './rotationPlan.ts'
 

@@ -12,7 +12,10 @@ export interface AffectedService {
   readonly id: string
   readonly name: string
   readonly stack: string | null
-  /** The service's references to old versions. Empty if it only needs to resume a paused update. */
+  /**
+   * The service's references to old versions. Empty if the service's spec already has the new version but the
+   * update is paused.
+   */
   readonly uses: ReadonlyArray<{ readonly from: string; readonly user: ObjectUser }>
 }
 
@@ -20,12 +23,14 @@ export interface RotationPlan {
   readonly kind: ObjectKind
   /** The object being rotated. The new version inherits its labels and template driver. */
   readonly from: SwarmObject
-  /** The name of the target version. */
+  /** The name of the version that the services switch to. */
   readonly to: string
-  /** The target version if it already exists, in which case nothing is created. */
+  /** The version named by `to`, if it already exists. Null if the rotation has to create it. */
   readonly existing: SwarmObject | null
   readonly affected: readonly AffectedService[]
-  /** Old versions to keep: those currently in use first, then the most recent. */
+  /**
+   * The old versions to keep. Versions in use are listed first, followed by the rest from newest to oldest.
+   */
   readonly kept: readonly SwarmObject[]
   /** Versions to remove once they are unused. */
   readonly pruned: readonly SwarmObject[]
@@ -37,25 +42,25 @@ export interface RotationPlan {
 }
 
 /**
- * Rotated versions carry the original's name in this label. Names alone are ambiguous: api-v1 and api-v2 may
- * be separate objects that are used side by side.
+ * Each version that a rotation creates has this label, set to the name of the original secret or config.
+ * Similar names are not enough to identify versions: api-v1 and api-v2 may be unrelated objects.
  */
 export const versionOfLabel = 'swarmdeck.version-of'
 export const getOriginalName = ({ name, labels }: SwarmObject): string => labels[versionOfLabel] ?? name
 
 /**
- * A new version does not inherit the stack label. The stack file has to declare that version as external,
- * and the label would cause it to be removed with the stack.
+ * Returns the labels to copy to a new version. The stack label is left out, because the new version is
+ * external to the stack and must not be deleted when the stack is removed.
  */
 export const getInheritedLabels = ({ labels }: SwarmObject): ReadonlyArray<readonly [string, string]> =>
   Object.entries(labels).filter(([key]) => key !== versionOfLabel && key !== stackLabel)
 
 /**
- * Plans an update for every service that uses the secret or config, or one of its rotated versions.
- * The requested object can itself be the target version. The plan then covers the services that use any
- * object with the same base name.
- * Errors: `engine.notFound`, `input.invalid` if the object cannot be rotated.
- * @param all every object of this kind
+ * Plans an update for every service that uses any version of the secret or config.
+ * If the action rotates an object to itself, it means "move every service to this version". The plan then
+ * includes all objects with the same base name, even if no rotation created them.
+ * Throws `engine.notFound` if the object does not exist, and `input.invalid` if it cannot be rotated.
+ * @param all all secrets or all configs in the swarm, depending on the action
  */
 export function planRotation(action: RotateAction, all: readonly SwarmObject[]): RotationPlan {
   const kind = action.kind === 'secret.rotate' ? 'secret' : 'config'
@@ -64,7 +69,7 @@ export function planRotation(action: RotateAction, all: readonly SwarmObject[]):
   if (from.driver !== null) {
     throw new AppError('input.invalid', `${from.name} is stored by the plugin ${from.driver}.`, {
       field: kind,
-      hint: 'Rotate it in the plugin’s backend, then restart the services.',
+      hint: 'Change the value in the external store that the plugin uses, then restart the services.',
     })
   }
   const sameBaseObjects = all.filter(({ base }) => base === from.base)
@@ -81,10 +86,10 @@ export function planRotation(action: RotateAction, all: readonly SwarmObject[]):
       hint: 'Create a replacement with a shorter name and add it to the services.',
     })
   }
-  // Sort the versions in use before unused versions, even newer ones. A rollback needs the version that was
-  // in use.
   const hasSameOrigin = (each: SwarmObject): boolean => getOriginalName(each) === getOriginalName(from)
   const rest = sameBaseObjects.filter(({ name }) => name !== to)
+  // Only the first `action.keep` versions are sure to be kept. Sort the versions in use ahead of newer unused
+  // versions, because a rollback needs the version that was in use.
   const others = rest
     .filter((each) => hasSameOrigin(each) || existing === from)
     .sort((a, b) => Number(b.users.length > 0) - Number(a.users.length > 0) || byVersion(a, b))

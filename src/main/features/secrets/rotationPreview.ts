@@ -8,7 +8,7 @@ import { getInheritedLabels, type AffectedService, type RotationPlan } from './r
 
 export interface RotationContext {
   readonly services: ReadonlyMap<string, Service>
-  /** By service id. */
+  /** A summary of each affected service's spec, by service ID. */
   readonly facts: ReadonlyMap<string, SpecFacts>
 }
 
@@ -82,8 +82,8 @@ const describeLabels = ({ from }: RotationPlan): string =>
   getInheritedLabels(from).length === 0 ? '' : ` and the labels of ${from.name}`
 
 /**
- * The stack file must not declare the target version as external if the stack owns that version, because
- * removing the stack also removes it.
+ * Tells the user how to refer to the new version in the stack file. A version that belongs to the stack is
+ * deleted with the stack, so it must not be declared as external.
  */
 const stackFileWarning = ({ kind, to, existing }: RotationPlan, stack: string): Consequence =>
   consequence(
@@ -94,7 +94,10 @@ const stackFileWarning = ({ kind, to, existing }: RotationPlan, stack: string): 
       : `Set “external: true” and “name: ${to}” on this ${kind}, or the next deploy reverts the services. The ${kind} is kept when the stack is removed.`,
   )
 
-/** Databases read their password file only during initialization. */
+/**
+ * A database reads its password file only when it is first initialized, so rotating the secret does not
+ * change the database's password.
+ */
 function databasePasswordWarnings(
   { kind, affected }: RotationPlan,
   { facts }: RotationContext,
@@ -111,7 +114,7 @@ function databasePasswordWarnings(
     consequence(
       'warn',
       'A database keeps its old password until you also change it in the database.',
-      `${formatList(databases.map(({ name }) => name))} stored the password during initialization and will reject the new one until then.`,
+      `${formatList(databases.map(({ name }) => name))} stored the password during initialization and will reject the new password until you change it there.`,
     ),
   ]
 }

@@ -217,7 +217,7 @@ test('never sends a service’s credentials to another registry, and restores th
   )
 })
 
-test('an update never removes Placement, which would put managers in a crash loop', async () => {
+test('an update never removes the Placement field, because removing it makes managers crash repeatedly', async () => {
   const placed = {
     ...startingSpec(),
     TaskTemplate: { ...startingSpec().TaskTemplate, Placement: { Constraints: ['node.role==worker'] } },

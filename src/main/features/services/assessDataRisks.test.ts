@@ -47,7 +47,7 @@ beforeAll(async () => {
 })
 afterAll(() => fake.close())
 
-/** By default, an unpinned service that runs on node2 of three nodes. */
+/** By default, the service has no placement constraints and runs on node2 in a three-node swarm. */
 async function assess(given: Case) {
   const { before = specOf(), after = before, others = ['node1', 'node3'], node2 = {}, volumes = {} } = given
   tasks = given.tasks ?? [taskOn('node2')]
@@ -158,7 +158,7 @@ describe('a change to a service with data', () => {
     expect(await verdict(given)).toBe('safe')
   })
 
-  it('refuses an update of an unpinned service, and offers the node that it last ran on', async () => {
+  it('rejects an update of a service without constraints, and suggests a constraint for the node that it last ran on', async () => {
     const history = [taskOn('node3', { day: 2 }), taskOn('node1', { state: 'shutdown' })]
     expect((await assess({ restarts: true, tasks: history }))?.risks).toMatchObject([
       { volumes: ['db'], pin: { from: [], to: ['node.hostname==node3'] } },
@@ -172,7 +172,7 @@ describe('a change to a service with data', () => {
     expect(await verdict({ before: onNode('typo'), after: onNode('node2'), tasks: history })).toBe('safe')
   })
 
-  it('finds the data of a stopped service by its record, else by its volume, and not by old tasks', async () => {
+  it('locates a stopped service’s data from the saved location or its volume, and ignores old tasks', async () => {
     const old = { ...starts, tasks: [taskOn('node3', { state: 'shutdown' })] }
     const last = { nodes: ['id-node2'], stoppedWith: dataSettings(specOf()) }
     const recorded = await assess({ ...old, last, volumes: { node1: {}, node2: {} } })

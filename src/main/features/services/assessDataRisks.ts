@@ -21,17 +21,23 @@ import {
 } from './dataRisk.ts'
 import { specFacts } from './specSummary.ts'
 
-/** The nodes a service ran on when Swarmdeck last changed it. Saved because Swarm deletes old tasks. */
+/**
+ * The nodes that a service ran on when Swarmdeck last changed it. Swarmdeck saves this information because
+ * Swarm deletes old tasks, which are the only other record of where the service ran.
+ */
 export interface LastLocation {
   readonly nodes: readonly string[]
   /**
-   * The result of `dataSettings` at the time the service was stopped. If the result has changed since,
-   * `nodes` is out of date.
+   * The service's `getStorageFingerprint` value when the service was stopped. If the current value differs,
+   * the data may have moved and `nodes` is out of date.
    */
   readonly stoppedWith?: string | undefined
 }
 
-/** A fingerprint of the service's volumes and constraints, used to detect a restore or migration. */
+/**
+ * Serializes the service's volume names and placement constraints. A change in the result indicates that the
+ * data was restored or migrated.
+ */
 export const dataSettings = (spec: Json): string =>
   stableStringify([writableVolumes(mountsOf(spec)).map(({ Source }) => Source), specFacts(spec).constraints])
 
@@ -41,8 +47,8 @@ export interface AssessmentDeps {
   readonly nodes: ReadonlyMap<string, SwarmNode>
   readonly lastLocation: (serviceId: string) => LastLocation | null
   /**
-   * Nodes that do not respond are missing from the result.
-   * @param nodeIds all nodes if omitted
+   * Looks up volumes by name on each node. Nodes that do not respond are missing from the result.
+   * @param nodeIds the nodes to query. Defaults to all nodes.
    */
   readonly readVolumes: (names: readonly string[], nodeIds?: readonly string[]) => Promise<VolumesByNode>
 }
@@ -50,7 +56,7 @@ export interface AssessmentDeps {
 export interface Assessment {
   readonly change: SpecChange
   readonly location: DataLocation
-  /** The local volumes that tie the service to `location`. */
+  /** The service's local volumes, whose data is available only on the nodes in `location`. */
   readonly volumes: readonly string[]
   readonly risks: readonly DataRisk[]
 }
@@ -61,7 +67,7 @@ export function mayAffectData(change: SpecChange): boolean {
   return isStopping || startsTasks(change) || changesMounts(change) || changesConstraints(change)
 }
 
-/** Omits services that have no data yet. */
+/** Checks each change for a risk of data loss. Services that have no data yet are left out of the result. */
 export async function assessData(
   changes: readonly SpecChange[],
   deps: AssessmentDeps,
@@ -111,9 +117,9 @@ async function assess(
 }
 
 /**
- * Detects a constraint change that lets the service run on a node with an outdated copy of its data. This
- * can happen if a stack file predates a volume move. The change restarts no tasks, but the next task could
- * start with the outdated data.
+ * Detects a constraint change that lets the service run on a node with an outdated copy of its data. This can
+ * happen if a volume was moved and an older stack file is then deployed. The change itself restarts no tasks,
+ * but the next task could start with the outdated data.
  */
 async function findStaleCopyRisk(
   { name, before, after }: SpecChange,
@@ -146,8 +152,8 @@ async function findStaleCopyRisk(
 }
 
 /**
- * Docker deletes the tasks of a removed node, so they cannot show where the data is. This infers the
- * location from a constraint that names the removed node.
+ * Detects that the data was on a node that has been removed. Docker deletes the tasks of a removed node, so
+ * the only remaining evidence is a placement constraint that names the node.
  */
 function locateOnMissingNode({ before }: SpecChange, { nodes }: AssessmentDeps): DataLocation | null {
   const missing = specFacts(before).constraints.find(

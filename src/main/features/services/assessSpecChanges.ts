@@ -1,5 +1,5 @@
-// Checks changes to service specs against the live cluster. Previews and the protection against data loss
-// use the results.
+// Checks whether changes to service specs would put data at risk in the current cluster. The results are
+// shown in previews and are used to block unsafe actions.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
@@ -31,8 +31,8 @@ export async function assessChanges(
   const nodes = await readNodes(context)
   const deps = depsFor(context, nodes)
   const assessments = await assessData(changes, deps, context.signal)
-  // Pin a service to the nodes with its data only if all replicas fit on them. Replicas that do not fit
-  // would stay pending.
+  // Swarmdeck can add a placement constraint that keeps a service on the nodes with its data. If those nodes
+  // cannot hold all replicas, some would stay pending. Assess such services again without the constraint.
   const unpinnable = assessments.filter(
     ({ change: { isPinned, after }, location }) =>
       isPinned === true && (replicaCount(after) ?? 0) > maxTasksPerNode(after) * location.nodes.length,

@@ -1,5 +1,5 @@
-// Normalizes a service spec, so that a submitted spec equals the version that Docker returns.
-// Empty values and Docker's defaults are removed.
+// Normalizes a service spec by removing empty values and Docker's defaults. This makes it possible to compare
+// a spec that was sent to Docker with the spec that Docker returns.
 import type { Json } from '../../core/compose/stackRequests.ts'
 import {
   getPath,
@@ -25,7 +25,7 @@ const keepIfEmpty = new Set([
   'RollbackConfig',
   'TmpfsOptions',
 ])
-/** These are pointers in the Engine API, so zero differs from unset. */
+/** For these keys, Docker distinguishes 0 or false from a missing value (they are pointers in Go). */
 const keepIfZero = new Set([
   'Init',
   'Replicas',
@@ -49,7 +49,10 @@ const caseInsensitiveKeys = new Set(['Protocol', 'PublishMode', 'Propagation'])
 /** Docker accepts a mount's consistency option but does not store it. */
 const discardedKey = 'Consistency'
 
-/** Order has no meaning in these lists. The Docker CLI sorts some of them, and other tools do not. */
+/**
+ * The order of these lists has no meaning, so they are sorted before a comparison. The Docker CLI sorts some
+ * of them when it creates a spec, but other tools do not.
+ */
 const unorderedLists: ReadonlyArray<readonly string[]> = [
   ['TaskTemplate', 'Networks'],
   ['TaskTemplate', 'ContainerSpec', 'Env'],
@@ -88,7 +91,8 @@ export function canonicalizeSpec(spec: Json, networks: NetworkNames): Json {
   if (isRecord(result['EndpointSpec']) && Object.keys(result['EndpointSpec']).length === 0) {
     result = withPath(result, ['EndpointSpec'], undefined)
   }
-  // Keep an explicit default restart policy, because Docker restarts tasks if it is added or removed.
+  // Keep the restart policy even if it has only default values, because adding or removing the policy makes
+  // Docker restart the tasks.
   if (isRecord(getPath(spec, 'TaskTemplate', 'RestartPolicy'))) {
     const condition = ['TaskTemplate', 'RestartPolicy', 'Condition']
     result = withPath(result, condition, getPath(result, ...condition) ?? 'any')
@@ -152,8 +156,9 @@ function prune(key: string, value: unknown, isUserDefined: boolean): unknown {
 }
 
 /**
- * Returns true if the change would replace running tasks. Like SwarmKit's IsTaskDirty, it compares the
- * task template and the ports. Placement changes are ignored as long as the node is still eligible.
+ * Returns true if the change would replace running tasks. Like SwarmKit's IsTaskDirty, this compares the task
+ * template and the ports. Placement is not compared, because Swarm keeps a task running as long as its node
+ * is still eligible.
  */
 export function restartsTasks(before: Json, after: Json): boolean {
   const fingerprint = (spec: Json): string =>

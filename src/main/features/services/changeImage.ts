@@ -23,12 +23,12 @@ import { checkAutoRollback } from './checkAutoRollback.ts'
 
 export type ImageAction = ActionOf<'service.image'>
 
-/** Docker itself waits much longer for an unresponsive registry. */
+/** Timeout for looking up an image. Without it, Docker waits much longer for an unresponsive registry. */
 const LOOKUP_TIMEOUT_MS = 45_000
 
 export interface PreparedImage {
   readonly resolved: ResolvedImage
-  /** Errors: `image.unresolved` if the update would stop tasks for an image that the nodes cannot pull. */
+  /** Throws `image.unresolved` if the update would stop tasks for an image that the nodes cannot pull. */
   readonly check: (before: RawSpec) => void
   /** Returns the spec with this image, its digest and its platforms. */
   readonly applyTo: (spec: RawSpec) => RawSpec
@@ -37,14 +37,15 @@ export interface PreparedImage {
   readonly getWarnings: (before: RawService) => string[]
 }
 
-/** Resolves an image for an update of an existing service. */
+/** Looks up the image's digest, platforms and registry credentials for a service update. */
 export async function prepareImage(
   engine: Engine,
   { image: reference, withRegistryAuth }: Pick<ImageAction, 'image' | 'withRegistryAuth'>,
   logins: RegistryAuthProvider,
   signal: AbortSignal,
 ): Promise<PreparedImage> {
-  // Stored credentials are always used for the image lookup, but are sent to the swarm only on request.
+  // Saved credentials are always used to look up the image. They are stored with the service only if
+  // `withRegistryAuth` is set.
   const storedCredentials = await logins(reference)
   const deadline = AbortSignal.any([signal, AbortSignal.timeout(LOOKUP_TIMEOUT_MS)])
   const resolved = await resolveImage(engine, reference, storedCredentials ?? undefined, deadline).catch(
@@ -74,9 +75,9 @@ export async function prepareImage(
 }
 
 /**
- * Throws if the image lookup failed in a registry that the service is known to pull from. Like the Docker
- * CLI, this allows other failed lookups. The image may exist only on the nodes, or it may need the
- * credentials stored with the service.
+ * Throws if the nodes are unlikely to be able to pull the image: either the service's current registry is
+ * unreachable, or its current tag was deleted. As in the Docker CLI, other lookup failures are allowed,
+ * because the image may exist only on the nodes or may need the credentials stored with the service.
  */
 function assertPullable(before: RawSpec, { image, failure }: ResolvedImage): void {
   const current = imageOf(before)
@@ -106,7 +107,7 @@ export function withImage(spec: RawSpec, { image, platforms }: ResolvedImage): R
   }
 }
 
-/** Errors: `engine.conflict` if the current image no longer matches `from`. */
+/** Throws `engine.conflict` if the current image no longer matches `action.from`. */
 export function imagePreview(action: ImageAction, context: ServiceContext): PreviewBody {
   const { name } = context.service
   const current = imageOf(context.raw.Spec)
@@ -150,7 +151,10 @@ export function imagePreview(action: ImageAction, context: ServiceContext): Prev
   }
 }
 
-/** Does not look up the digest, because previews refresh often and Docker Hub counts each lookup as a pull. */
+/**
+ * Describes which tasks would restart. This does not ask the registry whether the image has changed, because
+ * previews refresh often and Docker Hub counts each lookup as a pull.
+ */
 function describeRestart(action: ImageAction, context: ServiceContext, isSameTag: boolean): Consequence[] {
   const current = imageOf(context.raw.Spec)
   const restart = describeRollingUpdate(context, specFacts(context.raw.Spec).update)
@@ -158,7 +162,7 @@ function describeRestart(action: ImageAction, context: ServiceContext, isSameTag
   if (first === undefined || (!isSameTag && toFamiliarImage(action.image) !== current)) return restart
   if (parseImage(current).digest === null) {
     const detail =
-      'Run this update once to record the digest. Until then, a rule cannot detect a new build of this tag.'
+      'Run this update once to record the digest. Until then, an automation rule cannot detect a new build of this tag.'
     return [consequence('warn', 'The service was deployed without a digest.', detail), ...restart]
   }
   // Docker starts a job again after any update, even one that changes nothing.
@@ -178,18 +182,20 @@ function describeRestart(action: ImageAction, context: ServiceContext, isSameTag
 }
 
 /**
- * Returns true if the update should be skipped when the image is unchanged. Like the Docker CLI, Swarmdeck
- * always sends an update that names an image or has new credentials.
+ * Returns true if the update should be skipped when the image is unchanged. This applies only to "update to
+ * newest" requests. If the user specifies an image or sends new credentials, the update is always sent, as in
+ * the Docker CLI.
  */
 const skipsSameImage = ({ newest, withRegistryAuth }: ImageAction): boolean =>
   newest !== undefined && !withRegistryAuth
 
-/** Errors: `engine.conflict` if the current image does not match `from`. */
+/** Throws `engine.conflict` if the current image does not match `from`. */
 function applyImage(spec: RawSpec, { image: requestedImage, from }: ImageAction): RawSpec {
   const current = imageOf(spec)
   if (from !== undefined && from !== current)
     throw staleValueError(`The image of ${spec.Name}`, from, current)
-  // Do not add a digest, because stack files list the image as the user entered it. Each deploy resolves the digest.
+  // Do not add a digest here. The result is also written to the stack file, which should list the image as
+  // the user entered it. Each deploy resolves the digest again.
   return withImage(spec, { image: requestedImage, platforms: null, warning: null })
 }
 
@@ -245,8 +251,8 @@ async function runAsRule(
     context,
   )
   const { image: deployedImage } = prepared.resolved
-  // Record the image now, in case Swarmdeck exits during the update. The automation rule needs it to detect
-  // a rollback on its next run.
+  // Record the image now, in case Swarmdeck exits during the update. On its next run, the automation rule
+  // compares this image with the service's image to detect a rollback.
   tools.imageRule?.remember(requested.service, { lastImage: deployedImage })
   return {
     ...accepted,
@@ -286,7 +292,10 @@ const unchangedResult = (
   commands: [],
 })
 
-/** Resolves `newest` to a specific image, and removes the fields that only automation rules use (`except`, `lastImage`). */
+/**
+ * If the action asks for the newest version, replaces that request with a specific image. Also removes
+ * `except` and `lastImage`, which only automation rules use.
+ */
 async function withTargetImage(
   requested: ImageAction,
   spec: RawSpec,

@@ -1,5 +1,5 @@
-// Read-modify-write of a service spec with optimistic locking. If someone else updates the service first
-// ("update out of sequence"), the spec is read again and the change is reapplied.
+// Reads a service spec, modifies it and writes it back. If someone else updates the service in between,
+// Docker reports "update out of sequence". The spec is then read again and the change is reapplied.
 import { setTimeout as wait } from 'node:timers/promises'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
@@ -10,10 +10,16 @@ import { getUpdateAuth, registryAuthSourceOf } from '../registries/index.ts'
 import { imageOf, readService, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 
 export interface SpecChange {
-  /** Returns the complete new spec, or throws an AppError if the change is not possible. Runs on each retry. */
+  /**
+   * Returns the complete new spec, or throws an AppError if the change is not possible. This function is
+   * called again for each retry.
+   */
   readonly apply: (service: RawService) => RawSpec | Promise<RawSpec>
   readonly query?: Readonly<Record<string, string>>
-  /** X-Registry-Auth. If omitted, the service keeps its credentials, provided the registry stays the same. */
+  /**
+   * The X-Registry-Auth header. If omitted, the service keeps its current credentials, unless the new image
+   * is in a different registry.
+   */
   readonly registryAuth?: string | undefined
 }
 
@@ -27,8 +33,8 @@ const MAX_ATTEMPTS = 6
 const updateResponse = z.looseObject({ Warnings: z.array(z.string()).nullish() })
 
 /**
- * POST /services/{id}/update. Errors: anything that `apply` throws, `engine.notFound`, and `engine.conflict`
- * if every attempt conflicts with a concurrent update.
+ * Throws `engine.notFound` if the service does not exist, and `engine.conflict` if every attempt conflicts
+ * with a concurrent update. Errors from `change.apply` are passed on.
  */
 export async function changeService(
   engine: Engine,
@@ -69,9 +75,9 @@ export async function changeService(
 }
 
 /**
- * Keeps an empty Placement instead of removing the field, which has the same meaning. Managers crash
- * repeatedly if a task has a Placement but its service does not, because SwarmKit's nodeMatches
- * dereferences a nil pointer.
+ * If an update would remove the Placement field, this sets it to `{}` instead, which means the same. This
+ * avoids a SwarmKit bug: if a task has a Placement but its service does not, nodeMatches dereferences a nil
+ * pointer and the managers crash repeatedly.
  */
 const preservePlacement = (before: RawSpec, after: RawSpec): RawSpec =>
   losesPlacement(before, after) ? { ...after, TaskTemplate: { ...after.TaskTemplate, Placement: {} } } : after
@@ -79,7 +85,7 @@ const preservePlacement = (before: RawSpec, after: RawSpec): RawSpec =>
 export const losesPlacement = (before: RawSpec, after: RawSpec): boolean =>
   Boolean(before.TaskTemplate.Placement) && !after.TaskTemplate.Placement
 
-/** Swarm's error for an update that is based on an outdated version. */
+/** Returns true if Swarm rejected an update because the object changed after it was read. */
 export const isOutOfSequence = (error: unknown): boolean => /out of sequence/i.test(getDockerMessage(error))
 
 /** The error for a value that has changed since the caller read it. */

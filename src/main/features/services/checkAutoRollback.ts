@@ -6,7 +6,7 @@ import type { ServiceContext } from './serviceContext.ts'
 import { specFacts } from './specSummary.ts'
 
 const SECOND_NS = 1e9
-/** Most programs that fail after startup do so within this time. */
+/** The shortest acceptable monitor period after an update. Most broken versions fail within this time. */
 const MIN_MONITOR_NS = 30 * SECOND_NS
 const DEFAULT_MONITOR_NS = 60 * SECOND_NS
 

@@ -1,4 +1,4 @@
-// Covers settings that have no dedicated field in the service draft.
+// Tests the generic `settings` list of a new service, which holds the options that have no dedicated field.
 import { expect, it } from 'vitest'
 import { action, commandLine } from '../../../shared/actions/index.ts'
 import { runAction } from '../../../testing/actions/runAction.ts'

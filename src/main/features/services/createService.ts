@@ -31,8 +31,8 @@ const createResponse = z.looseObject({
 const network = z.looseObject({ Id: z.string() })
 
 /**
- * POST /services/create. Errors: `input.invalid` for a missing network, `engine.conflict` on `draft.name` if
- * the name is taken, `engine.invalid` if Docker rejects the spec.
+ * Throws `input.invalid` if a network does not exist, `engine.conflict` if the service name is taken, and
+ * `engine.invalid` if Docker rejects the spec.
  */
 export async function createService(
   engine: Engine,
@@ -46,7 +46,8 @@ export async function createService(
   )
   const { settings = [] } = draft
   const names = await loadSpecNames(engine, settings, signal)
-  // Stored credentials are always used for the image lookup, but are sent to the swarm only on request.
+  // Saved credentials are always used to look up the image. They are stored with the service only if
+  // `withRegistryAuth` is set.
   const stored = await logins(draft.image)
   const resolved = await resolveImage(engine, draft.image, stored ?? undefined, signal)
   const registryAuth = draft.withRegistryAuth && resolved.isLoginRefused !== true ? stored : null
@@ -84,7 +85,7 @@ export async function createService(
   }
 }
 
-/** Resolves the name to an ID, as the Docker CLI does, in case another network later gets the same name. */
+/** Like the Docker CLI, the spec refers to networks by ID, because a name could later be reused. */
 async function resolveNetworkId(
   engine: Engine,
   name: string,
@@ -114,7 +115,7 @@ function mapNameConflict(error: unknown, name: string): unknown {
   })
 }
 
-/** The Engine API's ServiceSpec, without the fields that the CLI omits. */
+/** A ServiceSpec for the Engine API, with the same fields that `docker service create` sends. */
 export type NewServiceSpec = Readonly<Record<string, unknown>>
 
 /** @param networks the IDs of the draft's networks, in the same order */
@@ -350,12 +351,12 @@ export function checkPortConflicts(
         ? consequence(
             'bad',
             `Port ${label} is already published by ${holder.name}.`,
-            'Docker will reject it.',
+            'Docker will reject the duplicate port.',
           )
         : consequence(
             'warn',
             `Port ${label} is also used by ${holder.name}.`,
-            'If both run on the same node, the second one cannot bind the port.',
+            'If both services run on the same node, the service that starts second cannot bind the port.',
           ),
     ]
   })

@@ -33,7 +33,7 @@ const taskRecord = z
 export type MountedTask = z.output<typeof taskRecord>
 
 export interface DataLocation {
-  /** Node ids. A node may be down, or no longer in the swarm. */
+  /** The IDs of the nodes that hold the data. These nodes may be down or may have left the swarm. */
   readonly nodes: readonly string[]
   /** The mounts that were last in use; empty if that is not known. */
   readonly mounts: Mounts
@@ -56,7 +56,8 @@ const hasRun = ({ state, hasContainer, error }: MountedTask): boolean =>
   STARTED_STATES.has(state) && hasContainer && !error.startsWith('starting container failed')
 
 /**
- * Do not use this for a service with 0 replicas: scaling down deletes the newest tasks and can leave older ones.
+ * Finds the nodes on which the service's tasks last ran. The result is unreliable for a service with 0
+ * replicas, because scaling down deletes the newest tasks and can leave older tasks in the history.
  * @param tasks all tasks of one service
  * @returns null if no task is known to have run
  */

@@ -39,7 +39,7 @@ const mountAt = (mounts: Mounts, target: string) =>
 const addressOf = (mount: Mounts[number]): string | null =>
   shareAddress(mount.VolumeOptions?.DriverConfig?.Options ?? {})
 
-/** Finds the mount paths at which the change replaces the current volume with another source. */
+/** Returns a risk for each path at which the change would mount something other than the current volume. */
 export function findVolumeSwapRisks(
   { name, before, after }: SpecChange,
   { mounts }: DataLocation,
@@ -71,7 +71,7 @@ export function findLocalVolumes({ before, after }: SpecChange, { mounts }: Data
 }
 
 /**
- * Returns a risk if the change could move the service away from its local volumes, or null.
+ * Returns a risk if the change could move the service away from its local volumes. Otherwise returns null.
  * @param nodes the nodes as they will be after the change
  */
 export function findNodeMoveRisk(
@@ -98,7 +98,8 @@ export function findNodeMoveRisk(
     const reason = getUnusableReason(nodes.get(id), change, eligible, location.nodes.length)
     return reason === null ? [] : [{ id, reason }]
   })
-  // If the constraints change, include unavailable nodes: they can receive the task once they are back.
+  // If the constraints change, also consider unavailable nodes, because the task could be scheduled on them
+  // after they recover.
   const targets = changesConstraints(change)
     ? all.filter((node) => meetsConstraints(node, constraints)).map(({ id }) => id)
     : eligible
@@ -106,14 +107,14 @@ export function findNodeMoveRisk(
   if (first !== undefined && targets.some((id) => !unusableNodes.some((each) => each.id === id))) {
     return risk(
       `${name} would start on another node, without ${data(unusableNodes.map(({ id }) => id))}.`,
-      `${first.reason}. A local volume does not move with a task, so the service starts with empty or old data. To move the data, restore a backup on another node or migrate the volume to a share.`,
+      `${first.reason}. A local volume does not move with a task, so the service starts with empty or old data. To move the data, restore a backup on another node or migrate the volume to a network share.`,
     )
   }
   if (!startsTasks(change) || first !== undefined) return null
   if (location.isAmbiguous === true) {
     return risk(
       `${name} may start with old data.`,
-      `${nodeNames(location.nodes, nodes)} each have a volume ${formatList(volumes)}, and Swarmdeck cannot tell which is current. Add a constraint for the right node first.`,
+      `${nodeNames(location.nodes, nodes)} each have a volume ${formatList(volumes)}, and Swarmdeck cannot tell which is current. First add a placement constraint for the node that has the current data.`,
     )
   }
   if (change.isPinned === true || eligible.every((id) => location.nodes.includes(id))) return null

@@ -1,12 +1,15 @@
-// Prevents automatic drains and backups from restarting a database with a tag such as `latest`. The
-// restart could pull a new major version.
+// Stops automatic node drains and backups from restarting a database whose image has a floating tag, such as
+// `latest`. The restart could pull a new major version that cannot read the existing data.
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readService } from '../../core/state/read/rawService.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { checkFloatingDatabase } from './databaseVersion.ts'
 
-/** Errors: `input.invalid`, with `alternative` added to its hint. */
+/**
+ * Throws `input.invalid` if any of the services is a database with a floating tag.
+ * @param alternative advice on what to do instead, which is appended to the error's hint
+ */
 export async function refuseFloatingDatabases(
   engine: Engine,
   serviceIds: readonly string[],

@@ -51,7 +51,7 @@ test.each([
   expect(check(before, after)).toEqual({ from, to })
 })
 
-test('a floating tag passes while its digest stays, and otherwise the error names a tag to use', () => {
+test('a floating tag is allowed if its digest is unchanged; otherwise the error suggests a tag', () => {
   const spec = specOf(`mariadb:lts${OLD}`)
   expect(checkMajorVersion(spec, `mariadb:lts${OLD}`)).toBeNull()
   expect(checkMajorVersion(spec, `mariadb:lts${NEW}`)?.message).toContain('mariadb:11.8')

@@ -17,7 +17,10 @@ import { imageOf, type RawSpec } from '../../core/state/read/rawService.ts'
 const labels = z.record(z.string(), z.string()).catch({})
 const engineOf = (spec: RawSpec) => readDatabaseRecord(labels.parse(spec['Labels']))?.engine
 
-/** Returns `after`, or throws `input.invalid` (with `details.raise`) if the database's major version changes. */
+/**
+ * Returns `after` unchanged, or throws `input.invalid` if the database's major version could change. If the
+ * new major version is known, the error's `details.raise` has the service and image for an upgrade.
+ */
 export function ensureSameMajor(before: RawSpec, after: RawSpec): RawSpec {
   const engine = engineOf(before)
   if (engine === undefined) return after
@@ -59,9 +62,9 @@ export function assertSafeRollback(current: RawSpec, previous: RawSpec): void {
 }
 
 interface Versioning {
-  /** How many leading numbers of a version make up the major version. */
+  /** The number of components in the major version: 1 for PostgreSQL 17, or 2 for MySQL 8.4. */
   readonly majorParts: 1 | 2
-  /** Below this version, the major version has two parts, as in PostgreSQL 9.6. */
+  /** Releases before this version have a two-part major version. For example, PostgreSQL 9.6 preceded 10. */
   readonly twoPartsBefore?: number
   /** An example tag for error messages. */
   readonly example: string
@@ -72,7 +75,10 @@ interface Versioning {
 
 const POSTGRES: Versioning = { majorParts: 1, twoPartsBefore: 10, example: '17', isPostgres: true }
 const POSTGRES_EXTENSION: Versioning = { ...POSTGRES, example: 'pg17', isExtension: true }
-/** For MySQL, MariaDB and MongoDB, the major version has two numbers: upgrading 8.0 to 8.4 migrates the data. */
+/**
+ * For MySQL, MariaDB and MongoDB, the first two numbers count as the major version, because an upgrade such
+ * as 8.0 to 8.4 changes the data format.
+ */
 const MYSQL: Versioning = { majorParts: 2, example: '8.4' }
 const MARIADB: Versioning = { majorParts: 2, example: '11.8' }
 const VERSIONING_BY_KIND = {
@@ -96,7 +102,7 @@ const VERSIONING_BY_PATH: ReadonlyArray<readonly [RegExp, Versioning]> = [
   [/\/mariadb(?:-galera)?$/, MARIADB],
   [/\/percona-xtradb-cluster$/, MYSQL],
   [/\/(?:elasticsearch|opensearch|influxdb|couchdb|keydb)$/, { majorParts: 1, example: 'MAJOR.MINOR.PATCH' }],
-  // Each minor version of Neo4j 4 needs a store upgrade.
+  // Before Neo4j 5, each minor version changed the data format, so it counts as a major version.
   [/\/neo4j$/, { majorParts: 1, twoPartsBefore: 5, example: '5.26' }],
   [/\/(?:cassandra|scylla|clickhouse(?:-server)?|arangodb)$/, { majorParts: 2, example: 'MAJOR.MINOR' }],
   [/\/cockroach$/, { majorParts: 2, example: 'v25.4.1' }],
@@ -112,14 +118,17 @@ function findVersioning(spec: RawSpec, image: string): Versioning | null {
   )
 }
 
-/** Null if the tag can point to more than one major version, as `latest`, `lts` and `mariadb:11` do. */
+/**
+ * Reads the major version from the image tag. Returns null for a tag that can point to several major
+ * versions, such as `latest`, `lts` or `mariadb:11`.
+ */
 function readMajor(versioning: Versioning, image: string): string | null {
   const tag = parseImage(image).tag ?? ''
   const leadingVersion = /^(?:(?:latest-)?v)?(\d+(?:\.\d+)*)(?:[-_]|$)/.exec(tag)?.[1]
   const suffix = versioning.isPostgres ? /(?:^|[-_])pg(\d+(?:\.\d+)?)/.exec(tag)?.[1] : undefined
   const numbers = (suffix ?? (versioning.isExtension ? undefined : leadingVersion))?.split('.') ?? []
   const first = Number(numbers[0])
-  // A number below 9 is not a PostgreSQL version, but the version of a product built on it.
+  // Assume that a version below 9 belongs to a product built on PostgreSQL, and not to PostgreSQL itself.
   if (versioning.isPostgres && first < 9) return null
   const partCount = first < (versioning.twoPartsBefore ?? 0) ? 2 : versioning.majorParts
   return numbers.length < partCount ? null : numbers.slice(0, partCount).join('.')
@@ -129,8 +138,8 @@ const exampleImage = (image: string, { example }: Versioning): string =>
   `${image.replace(/:[^:/]+$/, '')}:${example}`
 
 /**
- * Checks an automatic update. Returns an `input.invalid` error with `details.majorVersion` if the new image may
- * change a database's major version.
+ * Checks whether an automatic image update is safe for a database. If the major version may change, this
+ * returns an `input.invalid` error with both versions in `details.majorVersion`.
  * @param image the new image, including its digest
  */
 export function checkMajorVersion(before: RawSpec, image: string): AppError | null {
@@ -157,7 +166,7 @@ export function checkMajorVersion(before: RawSpec, image: string): AppError | nu
     'input.invalid',
     `${before.Name} was not updated: ${floatingImage} does not name a major version, so the new image may be unable to read the data. Use a tag in the form ${exampleImage(floatingImage, versioning)}.`,
     {
-      hint: 'Check which version the database runs, then change the service to the tag of that version yourself.',
+      hint: 'Check which version the database runs, then manually change the service’s image tag to that version.',
       details,
     },
   )

@@ -52,7 +52,7 @@ function checkStartFirstCapacity({ service, clusterTasks, services, nodes }: Ser
   ]
 }
 
-/** For example, `, one at a time; about 40 s`. */
+/** Formats an update's batch size and duration as the end of a sentence: `, one at a time; about 40 s`. */
 export function formatPace(count: number, policy: ChangePolicy): string {
   const batchSize = getBatchSize(count, policy)
   const batches =
@@ -92,7 +92,7 @@ function describeFailureAction({ onFailure: action }: ChangePolicy): Consequence
   }
 }
 
-/** An estimate of the time to stop and start a task. Only the delay and monitor periods are known exactly. */
+/** A rough estimate of the time to stop and start a task, excluding the update delay and monitor period. */
 const SECONDS_PER_BATCH = 8
 
 function estimateDuration(batchCount: number, { delayNs, monitorNs }: ChangePolicy): string {

@@ -38,8 +38,8 @@ import { nonDatabasePorts } from '../../../shared/databases/databasePorts.ts'
 type EditAction = ActionOf<'service.edit'>
 
 /**
- * Errors: `engine.conflict` if a setting no longer matches `from`, `input.invalid` for a missing network,
- * secret or config.
+ * Throws `engine.conflict` if a setting no longer has the value in its change's `from` field. Throws
+ * `input.invalid` if a network, secret or config does not exist.
  */
 export function applyEdits(spec: RawSpec, changes: readonly ServiceChange[], names: SpecNames): RawSpec {
   for (const change of changes) {
@@ -72,13 +72,16 @@ export function applyEdits(spec: RawSpec, changes: readonly ServiceChange[], nam
   )
 }
 
-/** Adds the previous value, which the equivalent Docker command needs for its removal flags. */
+/**
+ * Records the setting's previous value in the change. The equivalent Docker CLI command needs that value to
+ * build flags such as `--mount-rm`.
+ */
 const withFrom = (change: ServiceChange, spec: RawSpec, names: SpecNames): ServiceChange =>
   serviceChange.safeParse({ ...change, from: readSetting(spec, change, names) }).data ?? change
 
 /**
- * Builds an edit that reverses the changes. If an edit cannot restore everything, such as mount options,
- * this returns a rollback instead.
+ * Builds an edit that reverses the changes. Some settings, such as the options of a removed mount, cannot be
+ * restored by an edit. In that case, this returns a rollback action instead.
  */
 function undoOf(
   { changes, stackFile }: Pick<EditAction, 'changes' | 'stackFile'>,
@@ -98,7 +101,10 @@ function undoOf(
   return { kind: 'service.edit', service, changes: reversed, withRegistryAuth: previous !== next, stackFile }
 }
 
-/** Links each original mount to its edited version, so that an undo preserves the mount options. */
+/**
+ * Returns the original mounts for an undo. Each mount's `was` is set to its path after the edit, so that the
+ * undo can find the edited mount and keep its options.
+ */
 const mountsBefore = ({ from, to }: Extract<ServiceChange, { field: 'mounts' }>) =>
   (from ?? []).map((mount) => {
     const editedMount = to?.find(({ was: previous }) => previous === mount.target)

@@ -17,7 +17,7 @@ export interface CapacityEstimate {
   readonly eligible: readonly SwarmNode[]
   /** Eligible nodes with capacity for at least one more task. */
   readonly available: readonly SwarmNode[]
-  /** For each eligible node, the reason that it cannot take another task. */
+  /** Why each eligible node cannot take another task. Empty if all requested tasks fit. */
   readonly reasons: readonly string[]
 }
 

@@ -143,7 +143,7 @@ describe.skipIf(!hasLab)('commands on the lab', () => {
     expect(containerOf('exec-worker')).toBe(container)
   })
 
-  it('lets a canceled command of another user clean up', async () => {
+  it('gives a canceled command time to clean up if it runs as another user', async () => {
     const line = 'trap "echo cleaned; exit" TERM; echo started; sleep 604 & wait'
     const ended = await lab.stop(await started(exec(line, { user: '1000' })))
     expect([ended.state, outputOf(ended)]).toEqual(['stopped', 'started\ncleaned\n'])

@@ -14,7 +14,7 @@ import { runCommand, type CommandEnd } from '../terminals/index.ts'
 import { loadServiceContext, type ServiceContext } from './serviceContext.ts'
 
 const MAX_TASK_OUTPUT_BYTES = 64 * 1024
-/** Shared by all tasks of one operation. */
+/** The limit for the combined output of all tasks that the command runs in. */
 const MAX_TOTAL_OUTPUT_BYTES = 256 * 1024
 const PROGRESS_INTERVAL_MS = 500
 const CONNECT_TIMEOUT_MS = 20_000
@@ -132,7 +132,7 @@ class OutputTail {
   }
 }
 
-/** @returns null for exit code 0 */
+/** Converts the command's result to an error. Returns null if the command exited with code 0. */
 function failureOf(end: CommandEnd, target: Target, action: ExecAction, output: string): AppError | null {
   const location = formatTarget(target)
   switch (end.kind) {
@@ -188,7 +188,10 @@ function failureOf(end: CommandEnd, target: Target, action: ExecAction, output: 
 
 const withoutPeriod = (sentence: string): string => sentence.replace(/\.$/, '')
 
-/** @param mayBeRunning output parameter that tracks the tasks in which the command may still be running */
+/**
+ * Runs the command in each task in turn. Updates the `mayBeRunning` set as it goes, so that the caller can
+ * report the tasks in which the command may still be running.
+ */
 async function* runInTargets(
   action: ExecAction,
   targets: readonly Target[],

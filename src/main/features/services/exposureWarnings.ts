@@ -2,7 +2,7 @@ import type { Consequence } from '../../../shared/model/operation.ts'
 import { findServiceExposures, type ExposedService } from '../../../shared/services/serviceExposure.ts'
 import { consequence } from '../../core/actions/consequence.ts'
 
-/** The serious exposure findings that the new or changed service would have. */
+/** Returns preview warnings for a service's serious security risks, such as a published database port. */
 export const describeExposure = (service: ExposedService): Consequence[] =>
   findServiceExposures(service)
     .filter(({ serious }) => serious)

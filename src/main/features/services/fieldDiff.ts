@@ -3,16 +3,16 @@ import { createHash } from 'node:crypto'
 import type { PlanField } from '../../../shared/model/stack.ts'
 import { MASKED_VALUE, type Fields } from './serviceFields.ts'
 
-/** Hashes of field values, keyed by plan item and then by field name. */
+/** Hashes of field values, keyed by the name of the service or other object, and then by field name. */
 export type FieldDigests = Readonly<Record<string, Readonly<Record<string, string>>>>
 
 export interface FieldDiff {
   readonly fields: PlanField[]
-  /** The number of distinct fields on both sides, including unchanged ones. */
+  /** The total number of fields that were compared, including unchanged fields. */
   readonly count: number
 }
 
-/** @param deployed the hashes of this item's fields at Swarmdeck's last deploy, if there was one */
+/** @param deployed the field hashes from the last deploy, or undefined if Swarmdeck has none */
 export function diffFields(
   current: Fields,
   after: Fields,
@@ -37,7 +37,10 @@ export function diffFields(
   }
 }
 
-/** Returns the fields that changed since the deploy. Ignores the restart counter, which a deploy preserves. */
+/**
+ * Returns the names of the fields that changed since the last deploy. Docker's ForceUpdate counter is
+ * ignored, because it only records restarts and a deploy does not reset it.
+ */
 export const findDrift = (current: Fields, deployed: FieldDigests[string]): string[] =>
   [...new Set([...current.keys(), ...Object.keys(deployed)])].filter(
     (name) => name !== 'force_update' && deployed[name] !== digestOf(current.get(name)?.compare),

@@ -1,4 +1,5 @@
-// A single service is read from Docker on each request. Lists and watches use the live cluster state.
+// Requests for a single service go directly to Docker. The service list and task subscriptions use the cached
+// cluster state.
 import type { Handlers } from '../../../shared/contract/index.ts'
 import { getService, inspectService, servicesByName } from '../../core/state/read/services.ts'
 import { maskSharePasswords } from '../../core/state/maskSharePasswords.ts'

@@ -22,14 +22,14 @@ const repositoryOf = (image: string): string => tagOf(image).replace(/:[^:/]+$/,
 const previousImageOf = ({ PreviousSpec: spec }: RawService): string => (spec ? imageOf(spec) : '')
 const describeImage = (image: string): string => image.replace(/(@sha256:[\da-f]{12})[\da-f]+$/, '$1')
 
-/** An `except` entry without a digest matches every build of its tag. */
+/** Compares images by digest. If `entry` has no digest, it matches every image with the same tag. */
 const matches = (entry: string, image: string): boolean =>
   digestOf(entry) === null ? tagOf(entry) === tagOf(image) : digestOf(entry) === digestOf(image)
 
 /**
  * Records any image change that someone else made since the automation rule last ran.
- * @returns the action with the updated `except` list
- * @throws AppError `engine.conflict` if the rule's fixed tag would undo a newer deploy
+ * @returns the action, with the replaced image added to `except` so that it is not deployed again
+ * @throws AppError `engine.conflict` if the rule specifies a tag and someone has since deployed another tag
  */
 export function observeService(action: ImageAction, service: RawService, rule?: ImageRule): ImageAction {
   const current = imageOf(service.Spec)
@@ -43,7 +43,7 @@ export function observeService(action: ImageAction, service: RawService, rule?: 
     )
   const { lastImage, except = [] } = action
   if (lastImage === current) return action
-  // Exclude the last known image from future updates, because it was replaced manually or rolled back.
+  // The image that the rule last saw has been replaced manually or rolled back, so do not deploy it again.
   const rejected = lastImage !== undefined && digestOf(lastImage) !== null ? lastImage : undefined
   rule?.remember(action.service, { lastImage: current, ...(rejected !== undefined && { rejected }) })
   return rejected === undefined ? action : { ...action, except: [...except, rejected] }
@@ -67,7 +67,7 @@ function wouldRevertRelease(
 }
 
 /**
- * @param action the result of `observeService`
+ * @param action the result of `recordExternalImageChange`
  * @returns the reason to skip the update, or null if it can proceed
  * @throws AppError `image.unresolved`, `engine.conflict` or `operation.failed`
  * @throws AppError `input.invalid` if the update may change a database's major version
@@ -107,7 +107,8 @@ export async function findReasonToSkip(
   }
   if (digestOf(current) === null && tagOf(image) === tagOf(current)) {
     if (action.newest === 'patch' || action.newest === 'minor') return `${name} has no newer version`
-    // Without a digest, the update could not be rolled back: the nodes would pull the new build again.
+    // The current image has no digest, so a rollback would not work: the nodes would pull the same tag and
+    // get the new build again.
     throw new AppError(
       'image.unresolved',
       `${name} was not updated: it was deployed without a digest, so it is unknown whether ${tagOf(image)} has changed.`,
@@ -120,11 +121,12 @@ export async function findReasonToSkip(
   const tasks =
     (await listTasksOf(context.engine, [normalized], new Map(), context.signal)).get(service.ID) ?? []
   const isRollback = state.startsWith('rollback')
-  // An automatic rollback clears the previous spec, so only the failed tasks still name the image.
+  // An automatic rollback clears the previous spec, so the failed tasks are the only record of the bad image.
   const hasFailed =
     isRollback && tasks.some((task) => task.phase === 'failed' && digestOf(task.image) === digestOf(image))
-  // Do not redeploy the previous image if a user or a rollback replaced it. If this rule replaced it, the
-  // image publisher must have pointed the tag back to that image, so it should be redeployed.
+  // The tag may point to the image that the service ran before. If a user or a rollback replaced that image,
+  // do not deploy it again. If this rule replaced it, the publisher must have reverted the tag, and the rule
+  // follows the tag.
   const wasReplaced =
     digestOf(previousImageOf(service)) === digestOf(image) && (isRollback || action.lastImage !== current)
   if (isExcluded || hasFailed || wasReplaced) {

@@ -1,5 +1,5 @@
-// Finds port conflicts with other services or within a stack file. As in SwarmKit, an ingress port
-// conflicts with any other use of that port. A host-mode port conflicts only with an ingress port.
+// Finds port conflicts within a stack file, and between the file and other services. As in SwarmKit, two
+// services can publish the same port only if both use host mode.
 import type { PlanFinding } from '../../../shared/model/stack.ts'
 import type { Json } from '../../core/compose/stackRequests.ts'
 import { getPath, listOf, numberOf, textOf } from '../../../shared/util/json.ts'
@@ -50,7 +50,10 @@ export function getAssignedPorts(
   })
 }
 
-/** `wanted` are the ports in the stack file. `others` are the ports of all other services that remain. */
+/**
+ * @param stackPorts the ports in the stack file
+ * @param others the ports of all other services that will still exist after the deploy
+ */
 export function findPortConflicts(
   wanted: readonly PublishedPort[],
   others: readonly PublishedPort[],

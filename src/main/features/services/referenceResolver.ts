@@ -6,7 +6,10 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { listNetworks } from '../../core/state/read/networks.ts'
 import { listObjects } from '../../core/state/read/swarmObjects.ts'
 
-/** Fetches only the lists that the changes need. Errors: `input.invalid` if a referenced object is missing. */
+/**
+ * Lists networks, secrets and configs, but only the kinds that the changes refer to. Throws `input.invalid`
+ * if a referenced object does not exist.
+ */
 export async function loadSpecNames(
   engine: Engine,
   changes: readonly ServiceChange[],

@@ -13,7 +13,7 @@ import { previewServiceAction } from './serviceContext.ts'
 
 export type RemoveAction = ActionOf<'service.remove'>
 
-/** DELETE /services/{id}. The tasks stop asynchronously. Errors: `engine.notFound`. */
+/** Does not wait for the tasks to stop. Throws `engine.notFound` if the service does not exist. */
 export async function removeService(
   engine: Engine,
   action: RemoveAction,
@@ -72,7 +72,7 @@ export function removePreview(context: ServiceContext): Omit<ActionPreview, 'com
             consequence(
               'warn',
               `It is the database of ${database.app}.`,
-              'To also detach the app, choose “Remove…” on the Database tab instead. You can then add the database again later with its data.',
+              'To also disconnect the app from the database, choose “Remove…” on the Database tab instead. You can then add the database again later with its data.',
             ),
           ]),
       ...(service.stack === null

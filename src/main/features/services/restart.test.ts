@@ -46,12 +46,12 @@ test.each([0, 1])(
   },
 )
 
-test('a server with restart condition none is not treated as a job', async () => {
+test('a long-running service with restart condition none is not treated as a job', async () => {
   expect((await run(replicas(2), 'none')).follow.kind).toBe('serviceConverges')
   expect(sent()).not.toHaveProperty('UpdateConfig')
 })
 
-test('a person can run an unlabeled service with 0 replicas as a job', async () => {
+test('a user can manually run an unlabeled service with 0 replicas as a job', async () => {
   expect((await run(replicas(0), 'none')).follow.kind).toBe('jobEnds')
   expect(sent()).toMatchObject({ Mode: replicas(1), Labels: { 'swarmdeck.run-once': 'true' } })
 })

@@ -25,7 +25,7 @@ import { specFacts } from './specSummary.ts'
 export type RestartAction = ActionOf<'service.restart'>
 
 /**
- * If `isUnattended` is set, this can throw:
+ * Automation rules set `isUnattended`, which enables extra checks. These checks throw:
  * - `operation.failed` if the service is scaled to 0 and is not labeled as a job.
  * - `input.invalid` if the service is a database whose tag does not pin a major version.
  */
@@ -65,18 +65,20 @@ export function specForRestart(raw: RawService): RawSpec {
   const spec = { ...raw.Spec, TaskTemplate: { ...template, ForceUpdate: (template.ForceUpdate ?? 0) + 1 } }
   const service = normalizeService(raw)
   if (!isRunOnce(service)) return spec
-  // The service is not scaled back to 0 afterward, because that would delete its tasks and their logs.
+  // Scale the service up to run the job. It is not scaled back to 0 afterward, because that would delete its
+  // tasks and their logs.
   const replicas = countRunTasks(service)
   return {
     ...spec,
     Labels: { ...service.labels, [RUN_ONCE_LABEL]: 'true' },
     Mode: replicas === null ? mode : { ...mode, Replicated: { Replicas: replicas } },
-    // Docker treats a task that exits early as a failed update. These settings keep it from pausing or rolling back.
+    // Docker treats a task that exits soon after it starts as a failed update. That is normal for a job, so
+    // these settings stop Docker from pausing or rolling back the update.
     UpdateConfig: { ...update, Parallelism: 0, FailureAction: 'continue' },
   }
 }
 
-/** Null for a global service. */
+/** Returns the number of tasks to start when the service runs as a job, or null for a global service. */
 function countRunTasks({ mode, labels }: Service): number | null {
   if (mode.kind !== 'replicated') return null
   const label = labels['swarm.cronjob.replicas'] ?? ''
@@ -144,7 +146,7 @@ function runOncePreview({ service }: ServiceContext): PreviewBody {
             consequence(
               'warn',
               `If ${name} is a long-running service, scale it up instead.`,
-              `A rule runs this service only if the service has the label ${RUN_ONCE_LABEL}=true.`,
+              `An automation rule runs this service only if the service has the label ${RUN_ONCE_LABEL}=true.`,
             ),
           ]),
       ...(running > 0 ? [consequence('warn', 'The current run is stopped first.')] : []),

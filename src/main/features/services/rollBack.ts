@@ -20,13 +20,14 @@ import { readService, replicasOf, type RawSpec } from '../../core/state/read/raw
 
 export type RollbackAction = ActionOf<'service.rollback'>
 
-/** POST …/update?rollback=previous. Errors: `input.invalid` on `service` if Docker has no previous spec. */
+/** Throws `input.invalid` if Docker has no previous spec for the service. */
 export async function rollbackService(
   engine: Engine,
   action: RollbackAction,
   signal: AbortSignal,
 ): Promise<AcceptedAction> {
-  // Docker's native rollback could remove the spec's Placement field, which crashes managers (see changeService.ts).
+  // Docker's built-in rollback can remove the spec's Placement field, which crashes managers (see
+  // changeService.ts). In that case, send the previous spec as a regular update instead.
   const { Spec: current, PreviousSpec: previousSpec } = await readService(engine, action.service, signal)
   const canUseNativeRollback = !previousSpec || !losesPlacement(current, previousSpec)
   const { before, warnings } = await changeService(
@@ -34,8 +35,8 @@ export async function rollbackService(
     action.service,
     {
       ...(canUseNativeRollback ? { query: { rollback: 'previous' } } : {}),
-      // Docker rolls back to the previous spec that it has stored. Like the Docker CLI, still send the current
-      // spec as the request body.
+      // For a built-in rollback, Docker uses the previous spec that it has stored. The request still needs a
+      // body, so send the current spec, as the Docker CLI does.
       apply: ({ Spec: spec, PreviousSpec: previous }) => {
         if (!previous) throw noPreviousSpecError(spec.Name)
         assertSafeRollback(spec, previous)
@@ -73,7 +74,10 @@ const previousSpecSchema = z
   })
   .nullish()
 
-/** Lists the secrets and configs in a PreviousSpec that no longer exist, such as `secret db_password`. */
+/**
+ * Lists the secrets and configs that the previous spec uses but that have since been deleted. Each entry has
+ * the form `secret db_password`.
+ */
 export async function findMissingObjects(
   engine: Engine,
   previous: unknown,
@@ -92,7 +96,7 @@ export async function findMissingObjects(
 }
 
 /**
- * Errors: `input.invalid` on `service` if there is no previous version.
+ * Throws `input.invalid` if there is no previous version.
  * @param missing the result of `findMissingObjects`
  */
 export function rollbackPreview(
@@ -110,7 +114,7 @@ export function rollbackPreview(
   const changed =
     currentFields === undefined || previousFields === undefined
       ? []
-      : // Platforms are derived from the image.
+      : // Hide platform changes, because they only reflect the image change.
         diffFields(currentFields, previousFields, undefined).fields.filter(
           (field) => !field.name.startsWith('platforms.'),
         )

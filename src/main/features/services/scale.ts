@@ -15,8 +15,8 @@ import { isDatabase } from '../../../shared/databases/databasePorts.ts'
 export type ScaleAction = ActionOf<'service.scale'>
 
 /**
- * Changes only Mode.Replicated.Replicas. Errors: `input.invalid` on `replicas` for global services and jobs,
- * `engine.conflict` if the current count no longer matches `from`.
+ * Changes only Mode.Replicated.Replicas. Throws `input.invalid` for a global service or a job. Throws
+ * `engine.conflict` if the current replica count no longer matches `from`.
  */
 function applyScale(spec: RawSpec, { replicas, from }: ScaleAction): RawSpec {
   const current = replicasOf(spec)
@@ -81,7 +81,7 @@ function describeScaleUp(
           consequence(
             'warn',
             'Replicas of a database do not share data.',
-            'Unless you have set up replication, clients reach separate databases under one name. Tasks that share a volume can corrupt it.',
+            'Unless you have set up replication, each replica is a separate database, and clients may connect to any of them. Tasks that share a volume can corrupt it.',
           ),
         ]
       : []),

@@ -1,4 +1,4 @@
-// The input for service previews: the service as Docker reports it now, plus the live cluster state.
+// Loads the data that the previews of service actions need: the service, its tasks and the cluster state.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
@@ -37,7 +37,7 @@ export const formatTaskLocation = (task: Task, nodes: ReadonlyMap<string, SwarmN
 export const formatPublishedPorts = (ports: Service['ports']): string[] =>
   ports.filter(({ published }) => published !== null).map((port) => `${port.published}/${port.protocol}`)
 
-/** GET /services/{id}, GET /tasks. Errors: `engine.notFound`. */
+/** Fetches the service and its tasks from Docker. Throws `engine.notFound` if the service does not exist. */
 export async function loadServiceContext(
   engine: Engine,
   state: ClusterState,

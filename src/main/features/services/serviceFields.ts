@@ -17,7 +17,10 @@ import {
   withPath,
 } from '../../../shared/util/json.ts'
 
-/** Fields by name, such as `update_config.parallelism`. Each value has display text and a `compare` string for diffing. */
+/**
+ * A service's fields by name, such as `update_config.parallelism`. In each value, `shown` is the text to
+ * display and `compare` is the text used to detect changes.
+ */
 export type Fields = ReadonlyMap<string, FieldValue>
 export interface FieldValue {
   readonly shown: string
@@ -51,8 +54,8 @@ const getFormatter = ({ kind }: (typeof settings)[keyof typeof settings]): Forma
         : settingKinds[kind].format
 
 /**
- * Each entry has a path in the spec, the Compose field name and a formatter. Fields that can be edited
- * individually are defined in the settings table instead.
+ * Fields with a single value. Each entry has the field's path in the spec, its Compose name and a formatter.
+ * The entries for most editable fields are derived from `settings`.
  */
 const scalarFields: ReadonlyArray<readonly [readonly string[], string, Formatter]> = [
   [[...CONTAINER_SPEC_PATH, 'Image'], 'image', formatImage],
@@ -193,7 +196,7 @@ const modes: Readonly<Record<string, string>> = {
   GlobalJob: 'global-job',
 }
 
-/** Fields with no stack file name are listed under their Engine API path. */
+/** Yields each nested value with its dotted path. Used for spec fields that have no Compose name. */
 function* leaves(value: unknown, path: string): Generator<readonly [string, unknown]> {
   if (!isRecord(value)) {
     yield [path, value]

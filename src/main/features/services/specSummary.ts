@@ -15,7 +15,7 @@ const count = z
   .transform((value) => value ?? 0)
 const policy = z
   .object({
-    // Docker omits zero values, and zero means all at once.
+    // Docker omits Parallelism if it is 0, which means that all tasks are updated at once.
     Parallelism: count,
     Delay: count,
     FailureAction: text,
@@ -43,7 +43,7 @@ const spec = z.object({
 const specWithNeeds = z.object({ TaskTemplate: requirementsRecord })
 
 export interface ChangePolicy {
-  /** 0 = all at once. */
+  /** The number of tasks to update at a time. 0 means all tasks at once. */
   readonly parallelism: number
   readonly delayNs: number
   readonly monitorNs: number

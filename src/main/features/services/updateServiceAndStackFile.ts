@@ -13,11 +13,14 @@ import { stableStringify } from '../../../shared/util/json.ts'
 type ChangeAction = ActionOf<'service.scale' | 'service.image' | 'service.edit'>
 
 interface Change {
-  /** Returns the new spec, before `image.applyTo` is applied. Throws if the change is not possible. */
+  /**
+   * Returns the new spec, or throws if the change is not possible. An image's digest and platforms are added
+   * afterward by `image.applyTo`.
+   */
   readonly apply: (spec: RawSpec) => RawSpec
   /** Returns null if there is nothing to undo. */
   readonly undo: (before: RawSpec, after: RawSpec) => Action | null
-  /** Returns the action with the resolved service name and previous values filled in. */
+  /** Returns the action to record in the history, with the service name and previous values filled in. */
   readonly toRecordedAction: (before: RawSpec) => Action
   /** The additional data that Docker needs for an image change. */
   readonly image?: {

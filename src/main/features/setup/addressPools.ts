@@ -5,19 +5,28 @@ import { overlap, parseSubnet } from '../../../shared/network/subnets.ts'
 type UsedSubnets = NonNullable<MachineFacts['subnets']>
 
 export interface PoolOptions {
-  /** Docker's default applies if omitted or empty. */
+  /** If omitted or empty, Docker uses its default address pool. */
   readonly addressPools?: readonly string[]
   readonly subnetSize?: number
 }
 
 export const DEFAULT_POOL = '10.0.0.0/8'
 const ALTERNATIVE_POOLS = ['10.200.0.0/16', '10.96.0.0/16', '172.28.0.0/16', '192.168.0.0/16']
-/** With a shorter prefix, an alternative pool would hold fewer than 16 networks. */
+/**
+ * The shortest subnet prefix for which an alternative pool is suggested. Those pools are /16 ranges, so they
+ * would hold fewer than 16 subnets with a shorter prefix.
+ */
 const MIN_SUBNET_BITS = 20
-/** Swarm allocates subnets in order, so the rest of a large pool is rarely used. */
+/**
+ * Only this many subnets at the start of a pool are checked for overlaps. Swarm allocates subnets in order,
+ * so it rarely uses the rest of a large pool.
+ */
 const EARLY_SUBNET_COUNT = 256
 
-/** Returns the used subnets that overlap the first `count` subnets of a pool. `count` is a power of two. */
+/**
+ * Returns the entries of `used` that overlap the first `count` subnets of any address pool.
+ * @param count must be a power of two
+ */
 export function findPoolOverlaps(
   used: UsedSubnets,
   { addressPools = [], subnetSize = 24 }: PoolOptions,
@@ -30,8 +39,8 @@ export function findPoolOverlaps(
 }
 
 /**
- * Returns an empty list to select Docker's default pool. The default is used if it overlaps nothing, or if
- * every alternative also overlaps.
+ * Suggests another address pool if Docker's default pool overlaps a subnet that is in use. Returns an empty
+ * list, which selects the default pool, if there is no overlap or no suitable alternative.
  */
 export function recommendPools(used: UsedSubnets, subnetSize: number): string[] {
   if (subnetSize < MIN_SUBNET_BITS || findPoolOverlaps(used, { subnetSize }).length === 0) return []

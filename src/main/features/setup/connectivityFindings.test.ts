@@ -5,7 +5,7 @@ import { connectivityFindings } from './connectivityFindings.ts'
 describe('connectivity findings', () => {
   const nameOf = (id: string): string => id.replace('node:', '')
 
-  it('reports a blocked port on the sender, with the most serious reason and the remedies', () => {
+  it('reports a blocked port on the sender, with the most serious reason and the suggested fixes', () => {
     const remedy = {
       id: 'r',
       machineId: 'b',

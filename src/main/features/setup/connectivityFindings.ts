@@ -1,4 +1,5 @@
-// Turns connectivity probe results into one finding per server.
+// Summarizes the results of the port tests as one connectivity finding (passed, warning or blocking) per
+// server.
 import type { Finding, ReachPort, ReachProbe, Remedy } from '../../../shared/model/setup.ts'
 
 const blockedPortReasons: Readonly<Record<ReachPort, string>> = {
@@ -9,12 +10,13 @@ const blockedPortReasons: Readonly<Record<ReachPort, string>> = {
     'Nodes use this port to discover each other. Without it, overlay networks and service discovery fail.',
   data: 'Overlay networks would silently drop packets between these servers.',
 }
-/** Most serious first. */
+/** A port is listed earlier if blocking it has more serious effects. */
 const portsBySeverity: readonly ReachPort[] = ['manage', 'data', 'gossipTcp', 'gossipUdp']
 
 /**
- * Returns no findings until all probes have finished. A failed probe is reported on the server that sent
- * it. If an existing swarm node sent it, it is reported on the receiving server instead.
+ * Returns an empty map until all port tests have finished. A failed test is reported on the server that sent
+ * the test packet. If the sender is an existing swarm node, the failure is reported on the new server
+ * instead.
  */
 export function connectivityFindings(
   machineIds: readonly string[],

@@ -65,7 +65,7 @@ it('restores the passwords on undo and keeps them until a new shared password is
   ])
 })
 
-it('does not restore a password if the node now uses a different login', async () => {
+it('does not restore a password if the node now uses a different SSH account', async () => {
   const id = await finishSetup()
   await saveLinks('deploy')
   await undoSetup(app, id)

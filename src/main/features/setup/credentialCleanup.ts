@@ -1,6 +1,5 @@
-// Deletes a setup's passwords and passphrases when it finishes. The saved connections have their own
-// copies.
-// The credentials are restored from those connections if the setup is rerun or undone.
+// Deletes a setup's passwords and passphrases when the setup finishes, because they are also stored with the
+// saved connections. If the user reruns or undoes the setup, they are copied back from those connections.
 import { machineEndpoint, type SetupMachine } from '../../../shared/model/setup.ts'
 import { hopsOf, canReuseSecret } from '../../core/store/endpointSecrets.ts'
 import { owners } from '../../core/store/secrets.ts'
@@ -8,8 +7,8 @@ import type { SetupDocument } from './setupDocument.ts'
 import type { SetupDeps } from './setupDeps.ts'
 
 /**
- * Does not delete the swarm's unlock key. If the deletion fails, it is logged and retried at the next
- * startup.
+ * Deletes the credentials of a finished setup, but keeps the swarm's unlock key. A failure is logged, and the
+ * deletion is retried the next time Swarmdeck starts.
  */
 export function deleteFinishedCredentials(
   { secrets, log }: Pick<SetupDeps, 'secrets' | 'log'>,
@@ -24,7 +23,10 @@ export function deleteFinishedCredentials(
   }
 }
 
-/** Call before rerunning or undoing a finished setup. Throws `store.failed`. */
+/**
+ * Copies the credentials from the saved node connections back to a finished setup. Call this before rerunning
+ * or undoing the setup. Throws `store.failed`.
+ */
 export function restoreCredentials(
   { secrets, table }: Pick<SetupDeps, 'secrets' | 'table'>,
   { id, connectionId, choices, ended, scene: context }: SetupDocument,
@@ -41,7 +43,8 @@ export function restoreCredentials(
   }
   for (const machine of choices.machines) {
     const nodeId = context?.nodeIds[machine.id]
-    // The node's connection settings may have changed since the setup.
+    // Skip the node if its SSH settings changed after the setup, because its password may be for another
+    // account.
     if (nodeId !== undefined && isSameLogin(machine, nodeId))
       secrets.copy(owners.node(connectionId, nodeId), owners.setup(id, machine.id))
   }

@@ -1,4 +1,5 @@
-// Extracts passwords and passphrases from a setup draft and stores them encrypted. They are only read back to connect.
+// Extracts the passwords and passphrases from a setup draft and stores them encrypted. They are decrypted
+// only to connect to the servers.
 import { isDeepStrictEqual } from 'node:util'
 import { SUDO_HOP, type Endpoint, type SshAuth } from '../../../shared/model/connection.ts'
 import { machineEndpoint, type SetupChoices, type SetupMachine } from '../../../shared/model/setup.ts'
@@ -7,9 +8,9 @@ import { hopsOf, splitEndpoint, findStaleSecretHops } from '../../core/store/end
 import { owners, type Secrets } from '../../core/store/secrets.ts'
 
 export interface SplitChoices {
-  /** Every password and passphrase is null. */
+  /** The user's choices, with every password and passphrase replaced by null. */
   readonly choices: SetupChoices
-  /** The extracted secrets. A null `machineId` means the credentials shared by the servers. */
+  /** The extracted secrets. `machineId` is null for credentials that several servers share. */
   readonly secrets: ReadonlyArray<{
     readonly machineId: string | null
     readonly hop: number
@@ -18,8 +19,8 @@ export interface SplitChoices {
 }
 
 /**
- * Converts the SSH settings that all servers share to an endpoint with a placeholder host. Their secrets
- * can then be stored per SSH hop, as for any endpoint.
+ * Wraps the shared SSH settings in an endpoint with a placeholder host name. This lets the regular endpoint
+ * code extract and store their secrets, including the secrets for jump hosts.
  */
 const sharedEndpoint = (choices: SetupChoices): Endpoint =>
   machineEndpoint({ id: 'shared', way: { kind: 'shared', host: 'shared' } }, choices.shared)
@@ -109,7 +110,10 @@ export function secretsOf(
   }
 }
 
-/** Lists servers with a missing password. Missing key passphrases cannot be detected until the key is used. */
+/**
+ * Returns the IDs of the servers whose password is missing. Key passphrases are not checked, because
+ * Swarmdeck learns that a key needs a passphrase only when it uses the key.
+ */
 export function machinesWithoutSecret(secrets: Secrets, id: string, choices: SetupChoices): string[] {
   return choices.machines
     .filter((machine) => {

@@ -69,7 +69,7 @@ describe.skipIf(!canStartLab)('a setup with failures, on the lab', () => {
     const format = '{{.Hostname}} {{.Status}} {{.ManagerStatus}}'
     const text = await lab.exec('node1', 'docker', 'node', 'ls', '--format', format)
     const lines = text.trim().split('\n')
-    // The leader may have changed.
+    // Treat the leader like any other reachable manager, because the test may cause a new election.
     return lines.map((line) => line.trim().replace('Leader', 'Reachable')).sort()
   }
   const allReady = ['node1 Ready Reachable', 'node2 Ready Reachable', 'node3 Ready Reachable', 'node4 Ready']
@@ -134,7 +134,7 @@ describe.skipIf(!canStartLab)('a setup with failures, on the lab', () => {
   it('unlocks a first manager that is locked after a power loss, and continues', async () => {
     const id = await labDraft(swarmdeck, lab, nodes.slice(0, 3), 3, autolock)
     const run = await runUntil(id, 'Test the network')
-    // Simulate a lost response to the setup's own autolock request.
+    // Simulate the case in which Docker turned autolock on, but the setup never received the response.
     await lab.exec('node1', 'docker', 'swarm', 'update', '--autolock=true')
     swarmdeck.operations.detach(run.id)
     await waitForRun(swarmdeck, run, id)
@@ -174,7 +174,8 @@ describe.skipIf(!canStartLab)('a setup with failures, on the lab', () => {
   it('restarts Docker on a node that cannot find its overlay peers', async () => {
     const id = await labDraft(swarmdeck, lab, nodes, 3)
     const closed = ['tcp', 'udp'].map((protocol) => `iptables -I INPUT -p ${protocol} --dport 7946 -j DROP`)
-    // Block gossip until Docker restarts: its init script sources /etc/default/docker.
+    // Block the gossip port until Docker restarts. Docker's init script runs /etc/default/docker, so a
+    // command added to that file removes the firewall rules during the restart.
     const untilStart = `${closed.join('; ')}; echo 'iptables -F INPUT' >>/etc/default/docker`
     await lab.exec('node3', 'sh', '-c', untilStart)
     expect(findStep(await resume(id), 'Test the network').detail).toContain('12 of 12')

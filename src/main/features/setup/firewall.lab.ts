@@ -37,7 +37,7 @@ describe.skipIf(!canStartLab)('restricting the swarm ports', { timeout: TIMEOUT_
     )
   const countDatagrams = async () =>
     Number(await run('node1', "awk '/^Udp: [0-9]/ { print $2 + $3 + $4 }' /proc/net/snmp"))
-  /** The swarm ports of node1 that node3 reaches. */
+  /** Lists the swarm ports on node1 that node3 can reach. */
   async function listReachablePorts(): Promise<string[]> {
     const reached: string[] = []
     for (const port of [2377, 7946])
@@ -124,8 +124,8 @@ describe.skipIf(!canStartLab)('restricting the swarm ports', { timeout: TIMEOUT_
     expect(await run('node1', 'ls /etc; cat /etc/default/docker')).not.toContain('swarmdeck-firewall')
   })
 
-  it('undoes rules that break the network, and rules whose test is stopped', async () => {
-    // node2's overlay packets arrive from an address that belongs to no swarm member.
+  it('reverts the rules if they break the network or if the network test is stopped', async () => {
+    // Make node2's overlay packets come from an address outside the swarm, so that the new rules block them.
     const nat = `POSTROUTING -p udp --dport 4789 -j SNAT --to-source ${lab.address('node3')}`
     await run('node2', `iptables -t nat -I ${nat}`)
     const failed = await app.runToEnd({ kind: 'cluster.restrictPorts' })

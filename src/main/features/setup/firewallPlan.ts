@@ -1,4 +1,4 @@
-// Decides how a setup changes the swarm port rules.
+// Decides which servers get firewall rules for the swarm ports during a setup.
 import { restrictRemedyId } from '../../../shared/model/setup.ts'
 import { formatScriptCommand, getRestrictCommands } from '../nodes/index.ts'
 import type { ReadinessInput } from './readiness.ts'
@@ -8,8 +8,8 @@ export const restrictCommands = getRestrictCommands('SECONDS', 'DATA_PORT', ['NO
 export const allowCommand = formatScriptCommand(['allow', 'NODE_ADDRESSES'])
 
 /**
- * If there are no check results, this reuses the previous run's firewall plan. Check results are lost when
- * Swarmdeck restarts.
+ * The results of the server checks are lost when Swarmdeck restarts. In that case, this reuses the firewall
+ * plan from the previous setup attempt.
  */
 export function planFirewall({
   checks,

@@ -1,4 +1,4 @@
-// Keeps a setup's server connections open from the check to the end of the run, to avoid repeated logins.
+// Keeps the connections to a setup's servers open until the setup finishes, to avoid repeated logins.
 import { AppError } from '../../../shared/errors.ts'
 import type { Endpoint } from '../../../shared/model/connection.ts'
 import type { EndpointSecrets } from '../../core/store/endpointSecrets.ts'
@@ -29,7 +29,9 @@ export class MachineHosts {
     this.#isBusy = isBusy
   }
 
-  /** Reconnects if the account, secret or address has changed. */
+  /**
+   * Returns the cached connection, or opens a new connection if the account, secret or address has changed.
+   */
   host(machineId: string): Host {
     this.#resetIdleTimer()
     const route = this.#routeTo(machineId)

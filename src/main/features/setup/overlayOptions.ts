@@ -6,8 +6,9 @@ import type { RunSpec } from './setupDocument.ts'
 const DEFAULT_MTU_BYTES = 1500
 
 /**
- * Returns the smallest MTU among the servers, or null if Docker's default fits.
- * @param advertised address by server ID. Overlay packets leave through the interface with this address.
+ * Returns the smallest MTU among the servers, or null if all servers support Docker's default of 1500.
+ * @param advertised each server's advertised address, by server ID. Overlay traffic uses the network
+ * interface that has this address.
  */
 export function findReducedMtu(
   checks: readonly MachineCheck[],

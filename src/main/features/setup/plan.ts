@@ -144,8 +144,8 @@ const DEFAULT_SUBNET_BITS = 24
 const DEFAULT_DATA_PATH_PORT = 4789
 
 /**
- * Docker ignores the subnet size unless an address pool is given. For a custom size, pass the default pool
- * explicitly.
+ * Docker ignores a custom subnet size unless an address pool is also given. If the user changed only the
+ * size, this returns Docker's default pool so that it is passed explicitly.
  */
 export function poolsOf({ addressPools, subnetSize }: RunSpec['options']): readonly string[] {
   return addressPools.length === 0 && subnetSize !== DEFAULT_SUBNET_BITS ? [DEFAULT_POOL] : addressPools
@@ -169,7 +169,7 @@ function initCommands({ options }: RunSpec, { address }: MachineSpec): string[] 
   ]
 }
 
-/** @param manager the address to join, or empty if it is not known until the step runs */
+/** @param manager the manager's address, or an empty string if it is not known until the step runs */
 const joinCommands = ({ address }: MachineSpec, manager: string): string[] => [
   joinCommand(maskedToken, `${manager === '' ? 'MANAGER' : bracketIpv6(manager)}:2377`, [
     '--advertise-addr',

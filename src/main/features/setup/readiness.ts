@@ -30,9 +30,9 @@ export interface ReadinessInput {
   /** Node counts of the existing swarm. Both are 0 for a new swarm. */
   readonly existing: { readonly managers: number; readonly workers: number }
   readonly secretsMissing: readonly string[]
-  /** Names of other connections. */
+  /** The names of the other saved connections. A new swarm must not reuse any of these names. */
   readonly takenNames: readonly string[]
-  /** The spec of the previous run. `startedIds` lists the servers that it changed. */
+  /** The settings of the previous setup attempt. `startedIds` lists the servers that the attempt changed. */
   readonly previous: RunSpec | null
   readonly startedIds: ReadonlySet<string>
   readonly repairs: readonly Repair[]
@@ -45,8 +45,8 @@ export function hostOf({ way: route }: SetupMachine): string {
 }
 
 /**
- * A blocking finding prevents the setup from running, unless a selected fix resolves it. Users can
- * override only connectivity findings.
+ * Returns true if the problem prevents the setup from running. A problem no longer blocks the setup if the
+ * user has selected its fix. The user can also choose to ignore connectivity problems.
  */
 function isBlocking(machineId: string, finding: Finding, { choices, repairs }: ReadinessInput): boolean {
   if (finding.severity !== 'blocking' || isRepaired(finding, repairs)) return false
@@ -72,7 +72,7 @@ export function assertReady(input: ReadinessInput): void {
       throw notReadyError(`The password or passphrase for ${name} is missing.`, 'secretsMissing', machine.id)
     }
     const check = checks.find(({ machineId }) => machineId === machine.id)
-    // A server from an earlier run has already been checked. The preflight step checks it again.
+    // A server from an earlier attempt needs no new check here, because the preflight step checks it again.
     const knownBefore = previous?.machines.some(({ id }) => id === machine.id) ?? false
     if (check === undefined && knownBefore) continue
     if (check?.state !== 'done')

@@ -145,7 +145,7 @@ describe('recommendAddresses', () => {
         '10.114.0.2',
         '10.114.3.4',
       ])
-      // A different region: the private networks share only the first octet.
+      // Server b is in another region, so the private addresses share only the first octet and are not used.
       expect(recommended(a, droplet('b', '46.101.7.7', '10.19.0.6', '10.135.0.2'))).toEqual([
         '161.35.1.5',
         '46.101.7.7',

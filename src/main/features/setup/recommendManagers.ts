@@ -6,7 +6,7 @@ export interface Candidate {
   readonly hostname: string
   readonly memoryBytes: number | null
   readonly diskFreeBytes: number | null
-  /** The number of blocking findings. */
+  /** The number of problems on this server that block the setup. */
   readonly blocking: number
   readonly warnings: number
 }
@@ -18,8 +18,8 @@ export function recommendManagers(
 ): Setup['recommendation'] {
   const recommended =
     existing === 0 ? forNewSwarm(candidates.length) : forExisting(candidates.length, existing)
-  // Servers with a blocking problem rank last. A hostname such as `manager1` shows which role the user
-  // intends for a server.
+  // Rank servers with a blocking problem last. Prefer servers with a hostname such as `manager1`, because the
+  // user probably intends them to be managers.
   const rank = ({ blocking, hostname }: Candidate): number =>
     (blocking > 0 ? 2 : 0) + (managerNamePattern.test(hostname) ? 0 : 1)
   const chosen = candidates

@@ -53,7 +53,7 @@ beforeEach(async () => {
   await eventually(() => expect(app.setups.get(id).notReady).toBeNull())
 })
 
-it('offers the first remedy of each finding and selects it unless it is destructive', () => {
+it('offers the first fix for each problem and selects it unless it is destructive', () => {
   expect(app.setups.get(id).repairs).toMatchObject([
     {
       id: 'm2/install',

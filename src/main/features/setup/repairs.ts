@@ -1,4 +1,4 @@
-// Turns check findings into fixes that the setup can apply before servers join.
+// Lists the fixes that the setup can apply for the problems that the server checks found.
 import {
   isPortRestriction,
   type Finding,
@@ -9,8 +9,8 @@ import {
 } from '../../../shared/model/setup.ts'
 
 /**
- * Offers only the first remedy, because the remedies of a finding are usually alternatives. Blocked ports
- * are the exception and need every remedy.
+ * Offers only the first fix that Swarmdeck can run, because the fixes for a problem are usually alternatives.
+ * Connectivity problems are the exception: all of their fixes are needed to open the blocked ports.
  */
 const offeredRemedies = ({ about, severity, remedies }: Finding): readonly Remedy[] => {
   if (severity === 'fine') return []
@@ -20,20 +20,20 @@ const offeredRemedies = ({ about, severity, remedies }: Finding): readonly Remed
 
 const idOf = ({ machineId, id }: Remedy): string => `${machineId}/${id}`
 
-/** True if the finding has fixes and all of them are selected. */
+/** True if the problem can be fixed automatically and all of its fixes are selected. */
 export function isRepaired(finding: Finding, repairs: readonly Repair[]): boolean {
   const ids = offeredRemedies(finding).map(idOf)
   return ids.length > 0 && ids.every((each) => repairs.some(({ id, chosen }) => id === each && chosen))
 }
 
-/** Returns one repair per remedy, even if findings on several servers suggest it. */
+/** Lists each fix once, even if the checks of several servers suggest it. */
 export function repairsOf(
   checks: readonly MachineCheck[],
   { repairs }: Pick<SetupChoices, 'repairs'>,
   isNewSwarm = true,
 ): Repair[] {
-  // Restrict the swarm ports only in a new swarm or one that already restricts them. Otherwise, a single
-  // restricted node would silently block servers that are later joined manually.
+  // By default, restrict the swarm ports only if the swarm is new or already restricts them. In any other
+  // swarm, one restricted node would silently block servers that someone later adds with the Docker CLI.
   const restrictsPorts = isNewSwarm || checks.some(({ facts }) => facts?.hasPortRules === true)
   const names = new Map(checks.map(({ machineId, facts }) => [machineId, facts?.hostname ?? machineId]))
   const found = new Map<string, Repair>()

@@ -1,4 +1,5 @@
-// Checks that compare servers: clones, clock skew, swarm membership and connectivity.
+// Runs the checks that involve several servers: cloned servers, clock skew, swarm membership and
+// connectivity.
 import { AppError } from '../../../../shared/errors.ts'
 import type { Finding, MachineCheck, ReachProbe } from '../../../../shared/model/setup.ts'
 import type { Log } from '../../../core/deps.ts'
@@ -13,11 +14,11 @@ import { pause } from '../../../../shared/util/pause.ts'
 
 export interface CheckContext {
   readonly machineIds: readonly string[]
-  /** Chosen or recommended address by server ID. Servers without a known address are omitted. */
+  /** The address that each server will advertise, by server ID. Servers with no known address are omitted. */
   readonly addresses: ReadonlyMap<string, string>
   readonly managers: ReadonlySet<string>
   readonly options: RunSpec['options']
-  /** Set if an earlier run has already added servers to a swarm. */
+  /** Set if an earlier attempt at this setup has already added some servers to a swarm. */
   readonly partialSwarm: { readonly swarmId: string; readonly nodeIds: readonly string[] } | null
 }
 
@@ -40,7 +41,9 @@ export class CrossChecker {
   #findings: ReadonlyMap<string, readonly Finding[]> = new Map()
   #probes: ReadonlyMap<string, ReachProbe> = new Map()
   #existingSwarm: ExistingSwarm | null = null
-  /** The serialized inputs of the current probes. Empty if there are no probes. */
+  /**
+   * The addresses, roles and port used in the latest connectivity test, as JSON. Empty if there is no test.
+   */
   #probeKey = ''
   #controller: AbortController | null = null
   #isAlone = false
@@ -72,14 +75,16 @@ export class CrossChecker {
   }
 
   /**
-   * Returns the findings from comparing this server with the others. Each replaces a finding on the same
-   * topic from the server's individual check.
+   * Returns the results of comparing this server with the other servers. They take precedence over results on
+   * the same topic from checking the server alone.
    */
   findings(machineId: string): readonly Finding[] {
     return this.#findings.get(machineId) ?? []
   }
 
-  /** Never rejects. */
+  /**
+   * Cancels any check in progress and starts a new check. Failures become warnings, so this never rejects.
+   */
   async start(checks: readonly MachineCheck[], delayMs = 0): Promise<void> {
     this.#controller?.abort(stoppedError())
     const controller = new AbortController()
@@ -100,8 +105,8 @@ export class CrossChecker {
   }
 
   /**
-   * Tests connectivity again if roles or addresses changed. A change to the address pools only recomputes
-   * the findings.
+   * Tests connectivity again if the roles, addresses or data path port changed. For other changes, such as
+   * new address pools, this only compares the servers again.
    */
   refresh(checks: readonly MachineCheck[]): void {
     if (this.#probeKey === '') return
@@ -135,7 +140,7 @@ export class CrossChecker {
     }
     const dataPathPort = this.#existingSwarm?.dataPathPort ?? current.options.dataPathPort
     await probes.reach(machines, { dataPathPort }, onProbe, signal)
-    // The user may have changed the address pools during the test.
+    // Compare the servers again, because the user may have changed the address pools during the test.
     if (!signal.aborted) this.#compare(checks)
   }
 
@@ -157,7 +162,8 @@ export class CrossChecker {
     const own = checks.flatMap(({ machineId: id, facts }): ProbeServer[] => {
       const address = addresses.get(id)
       if (facts === null || address === undefined) return []
-      // A partially joined server has already bound the swarm ports, or is about to.
+      // Treat a server that is still joining as a member, so that the test does not try to bind its swarm
+      // ports. Docker has already bound them, or is about to.
       const member = facts.swarm.state === 'active' || facts.swarm.state === 'pending'
       const host = this.#deps.host(id)
       return [{ id, name: facts.hostname, host, facts, address, manager: managers.has(id), member }]
@@ -193,7 +199,7 @@ const untestedFinding: Finding = {
   severity: 'warning',
   text: 'Connectivity with the existing nodes was not tested',
   reason:
-    'Swarmdeck cannot connect to any of them. Test the connections on the Nodes page to find out why. The setup run still tests the overlay network.',
+    'Swarmdeck cannot connect to any of the existing nodes. Test the connections on the Nodes page to find out why. The overlay network is still tested during the setup.',
   remedies: [],
   error: null,
 }

@@ -3,7 +3,7 @@ import { eventually } from '../../../../testing/lab/eventually.ts'
 import { fakeProbes, healthyFacts } from '../../../../testing/setup/probesFixture.ts'
 import { startWithSwarm, createDraft, createSetupEnv } from '../../../../testing/setup/appFixture.ts'
 
-it('puts a joining server on the network of the existing nodes, even if none of them has a connection', async () => {
+it('picks an address on the existing nodes’ network for a new server, even if Swarmdeck cannot connect to those nodes', async () => {
   const env = await createSetupEnv(2)
   const privateAddress = env.machines.machine('m2').address
   const probes = fakeProbes(async (id) => {

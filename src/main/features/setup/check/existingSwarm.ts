@@ -10,7 +10,9 @@ import type { PoolOptions } from '../addressPools.ts'
 
 /** A node that is already in the swarm. */
 export interface Member {
-  /** `node:ID`. The prefix prevents collisions with the IDs of the draft's servers. */
+  /**
+   * Has the form `node:ID`. The prefix distinguishes existing nodes from the servers that are being added.
+   */
   readonly id: string
   readonly name: string
   readonly address: string
@@ -24,16 +26,22 @@ export interface ExistingSwarm {
   readonly dataPathPort: number
   readonly pools?: PoolOptions
   readonly nodeIds: readonly string[]
-  /** Advertised addresses of the nodes, even those that Swarmdeck cannot connect to. Excludes nodes that this setup added. */
+  /**
+   * The advertised addresses of all ready nodes, including nodes that Swarmdeck cannot connect to. Nodes that
+   * this setup added are left out.
+   */
   readonly addresses: readonly string[]
   readonly members: readonly Member[]
 }
 
-/** Probing every pair of nodes would take too long in a large swarm. Managers are chosen first. */
+/**
+ * Limits the number of existing nodes in the connectivity test, because testing every pair would take too
+ * long in a large swarm. Managers are chosen first.
+ */
 const MAX_PROBED_MEMBERS = 12
 
 export const memberId = (nodeId: string): string => `node:${nodeId}`
-/** Returns null if the ID belongs to a server in the draft. */
+/** Extracts the Docker node ID from a `node:ID` value. Returns null for the ID of a server being added. */
 export const memberNodeId = (id: string): string | null => (id.startsWith('node:') ? id.slice(5) : null)
 
 /**
@@ -78,9 +86,8 @@ export async function readExistingSwarm(
 }
 
 /**
- * Converts an existing node to a check result, so that callers can read its name and MTU as they do for a
- * new server. The advertised address is listed first. There are no findings, because the node already
- * works.
+ * Converts an existing node to a check result, so that callers can read its name and MTU as they do for a new
+ * server. The advertised address is listed first. No problems are reported, because the node already works.
  */
 export const toMemberCheck = ({ id, address, facts }: Member): MachineCheck => ({
   machineId: id,

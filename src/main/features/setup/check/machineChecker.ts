@@ -1,4 +1,4 @@
-// Checks each server in parallel, then runs the cross-server checks. Results are held only in memory.
+// Checks all servers in parallel, then runs the checks that compare servers. The results are not saved.
 import { AppError } from '../../../../shared/errors.ts'
 import type { Finding, MachineCheck, ReachProbe } from '../../../../shared/model/setup.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
@@ -50,7 +50,10 @@ export class MachineChecker {
     return [...this.#results.values()]
   }
 
-  /** Returns each server's results, including cross-server findings. Existing nodes are appended so that callers can look up their names. */
+  /**
+   * Returns each server's results, including problems found by comparing servers. The swarm's existing nodes
+   * are appended to the list, so that callers can look up their names.
+   */
   checks(machineIds: readonly string[]): MachineCheck[] {
     const members = this.#crossChecker.members.map(toMemberCheck)
     const names = new Map(
@@ -71,8 +74,8 @@ export class MachineChecker {
   }
 
   /**
-   * Checks the given servers (all if undefined), then runs the cross-server checks. An empty list runs only
-   * the cross-server checks. Throws `input.invalid` for an unknown server.
+   * Checks the given servers, or all servers if `machineIds` is undefined, and then compares the servers with
+   * each other. Pass an empty list to run only the comparison. Throws `input.invalid` for an unknown server.
    */
   check(machineIds: readonly string[] | undefined): void {
     const all = this.#deps.context().machineIds
@@ -119,7 +122,8 @@ export class MachineChecker {
     this.#jobs.get(machineId)?.abort(stoppedError())
     const job = new AbortController()
     this.#jobs.set(machineId, job)
-    // After the user changes an expired password, sshd still refuses commands on the existing connection.
+    // An expired password requires a new login. Even after the user changes the password, sshd refuses
+    // commands on the existing connection.
     const wasExpired =
       this.#results.get(machineId)?.findings.some(({ error }) => error?.code === 'ssh.passwordExpired') ===
       true

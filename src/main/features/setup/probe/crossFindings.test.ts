@@ -80,7 +80,7 @@ describe('comparing servers', () => {
     expect(findingFor(checks, 'm3', 'hostname')?.severity).toBe('fine')
   })
 
-  it('compares clocks with this computer, unless the servers outvote it', () => {
+  it('compares clocks with this computer, unless most servers agree on a different time', () => {
     const ahead = [check('m1'), check('m2', {}, { clockOffsetMs: 95_000 })]
     expect(findingFor(ahead, 'm2', 'clock')).toMatchObject({
       severity: 'blocking',

@@ -1,4 +1,5 @@
-// Produces findings by comparing servers with each other. The comparison is idempotent.
+// Finds problems by comparing servers with each other. Running the comparison on its own output gives the
+// same result.
 import type { Finding, MachineCheck, MachineFacts } from '../../../../shared/model/setup.ts'
 import { clockFinding, CLOCK_WARNING_MS, type ReferenceClock } from './findings/clock.ts'
 import { formatSystem } from './findings/login.ts'
@@ -19,8 +20,8 @@ export interface Peer extends RemedyTarget {
 }
 
 /**
- * Returns findings by server ID. Each replaces a finding on the same topic from the server's individual
- * check.
+ * Returns the comparison results by server ID. They take precedence over results on the same topic from
+ * checking a server alone.
  */
 export function compareMachines(
   checks: readonly MachineCheck[],
@@ -71,7 +72,8 @@ function peerOf(check: MachineCheck): Peer[] {
 }
 
 /**
- * Uses the time that most clocks agree on as the reference. This computer's clock counts as one vote and wins ties.
+ * Picks the time that most clocks agree on, counting the servers and this computer. If there is a tie, this
+ * computer's clock is used.
  */
 function findReferenceClock(peers: readonly Peer[]): ReferenceClock {
   const clocks = [0, ...peers.flatMap(({ facts }) => facts.clockOffsetMs ?? [])]
@@ -81,13 +83,15 @@ function findReferenceClock(peers: readonly Peer[]): ReferenceClock {
   return best === 0 ? { offsetMs: 0, source: 'here' } : { offsetMs: best, source: 'others' }
 }
 
-/** A comparison must never replace a blocking finding. */
+/** Drops a comparison result if it would hide a blocking problem that the server has on the same topic. */
 const unlessBlocked = (peer: Peer, finding: Finding | null): Finding[] =>
   finding === null || peer.getFinding(finding.about)?.severity === 'blocking' ? [] : [finding]
 
 function compareArchitectures(peer: Peer, others: readonly Peer[]): Finding {
-  const own = peer.facts.architecture
-  const different = [...new Set(others.map((each) => each.facts.architecture))].filter((each) => each !== own)
+  const architecture = peer.facts.architecture
+  const different = [...new Set(others.map((each) => each.facts.architecture))].filter(
+    (each) => each !== architecture,
+  )
   if (different.length === 0) return passed('system', formatSystem(peer.facts))
   return warning(
     'system',

@@ -12,9 +12,12 @@ export interface InspectionResult {
 export interface ComparisonContext {
   /** The ID of the swarm to join, or null for a new swarm. A server in any other swarm blocks the setup. */
   readonly targetSwarmId: string | null
-  /** Node IDs of the target swarm, if known. A worker may not know its swarm ID, but always knows its node ID. */
+  /**
+   * The IDs of the target swarm's nodes, if known. Workers are recognized by node ID, because they may not
+   * report a swarm ID.
+   */
   readonly members?: ReadonlySet<string>
-  /** The pools for the swarm's networks. Docker's default applies if omitted or empty. */
+  /** The address pools for the swarm's networks. If omitted or empty, Docker uses its default pool. */
   readonly addressPools?: readonly string[]
   /** The prefix length of each network. Defaults to 24. */
   readonly subnetSize?: number
@@ -26,25 +29,27 @@ export interface ComparisonContext {
 
 export interface Probes {
   /**
-   * Checks a server's SSH access, system, Docker, swarm membership, clock, addresses, MTU, disk, memory, kernel and
-   * firewall. Failures become findings, so it throws only if the signal aborts. `onStep` receives progress text.
+   * Checks a server's SSH access, system, Docker, swarm membership, clock, addresses, MTU, disk, memory,
+   * kernel and firewall. Failures are returned in the result, so this throws only if the signal aborts.
+   * `onStep` receives progress messages.
    */
   machine(
     options: { readonly machineId: string; readonly host: Host; readonly onStep: (step: string) => void },
     signal: AbortSignal,
   ): Promise<InspectionResult>
   /**
-   * Compares servers to find duplicate engine IDs or hostnames, clock skew, address conflicts and membership in
-   * another swarm. The function is pure. It returns findings by server ID. Each replaces the finding with
-   * the same `about` value from the server's individual check.
+   * Compares servers to find duplicate engine IDs or hostnames, clock skew, address conflicts and membership
+   * in another swarm. Does not contact the servers. The results are keyed by server ID, and take precedence
+   * over results on the same topic from checking a server alone.
    */
   compare(
     checks: readonly MachineCheck[],
     context: ComparisonContext,
   ): ReadonlyMap<string, readonly Finding[]>
   /**
-   * Tests 2377/tcp to managers, 7946/tcp, 7946/udp and the UDP data path port with a temporary listener and
-   * sender. Calls `onProbe` when each probe starts and finishes. Throws only if the signal aborts.
+   * Tests the swarm ports between the servers by sending packets to temporary listeners. The ports are
+   * 2377/tcp (managers only), 7946/tcp, 7946/udp and the UDP data path port. Calls `onProbe` when each test
+   * starts and finishes. Throws only if the signal aborts.
    */
   reach(
     machines: readonly ProbeServer[],

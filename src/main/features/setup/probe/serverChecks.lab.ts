@@ -1,4 +1,4 @@
-// Triggers each server check finding on a lab of five hosts, and runs its fix.
+// Uses five real hosts to reproduce the problems that the server checks detect, and runs the suggested fixes.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, noBase, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
@@ -8,7 +8,10 @@ import { LabProbes } from '../../../../testing/lab/labProbes.ts'
 const TIMEOUT_MS = 60_000
 const neverAborted = new AbortController().signal
 
-/** A fake `date` command whose clock is ahead by the number of seconds in /run/ahead. It supports setting the time. */
+/**
+ * A fake `date` command that runs ahead by the number of seconds in /run/ahead. Setting the time updates that
+ * file instead of the real clock.
+ */
 const fakeDate = `#!/bin/sh
 ahead=$(cat /run/ahead)
 now=$(/bin/date +%s)

@@ -1,6 +1,7 @@
-// Turns autolock on as the last setup step. Doing so earlier would prevent recovery: a locked manager cannot rejoin
-// automatically after a restart or force a new cluster (moby/moby#36852). The unlock key is stored encrypted until
-// the setup is deleted or undone, because the user has not seen it yet.
+// Turns autolock on. This is the last setup step, because autolock would make it harder to recover from a
+// failed step. A locked manager cannot rejoin automatically after a restart, and it cannot force a new
+// cluster (moby/moby#36852).
+// The user has not seen the unlock key yet, so it is stored encrypted until the setup is deleted or undone.
 import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import {
@@ -51,8 +52,9 @@ const setAutolock = (engine: Engine, isOn: boolean, signal: AbortSignal): Promis
   )
 
 /**
- * Turns autolock off during `work`, because unlocking a restarted manager can break its overlay networking.
- * It does so only in a new, unused swarm, because turning autolock back on generates a new unlock key.
+ * Turns autolock off while `work` runs, because unlocking a restarted manager can break its overlay networks.
+ * Turning autolock back on generates a new unlock key, so this applies only to a new swarm that is not in use
+ * yet. In any other swarm, autolock stays on.
  */
 export async function withoutAutolock<T>(context: RunContext, work: () => Promise<T>): Promise<T> {
   const { signal, spec, mayStopTasks } = context
@@ -68,7 +70,7 @@ export async function withoutAutolock<T>(context: RunContext, work: () => Promis
     try {
       await setAutolock(await managerEngine({ ...context, signal: deadline }), true, deadline)
     } catch {
-      // Do not hide an error thrown by `work`.
+      // Report this failure instead of throwing, which would hide any error from `work`.
       context.report('Autolock is still off. Turn it on with docker swarm update --autolock=true')
     }
   }

@@ -1,4 +1,5 @@
-// This computer goes offline during a run, so all servers become unreachable at once and later return.
+// Simulates this computer going offline during a setup. All servers become unreachable at once and later
+// recover.
 import { beforeAll, expect, it } from 'vitest'
 import type { FakeMachines } from '../../../../testing/engine/fakeMachines.ts'
 import { createCheckedDraft, createSetupEnv, runSetup } from '../../../../testing/setup/appFixture.ts'

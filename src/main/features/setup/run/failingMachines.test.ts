@@ -87,7 +87,7 @@ describe('a server that fails to join', () => {
     await run()
     const { swarm } = machines.machine('m1')
     const node = { role: 'worker', availability: 'active', labels: {}, version: 1 } as const
-    // One join was interrupted after the certificate was issued, the other before.
+    // Simulate two interrupted joins. `half` already received its node certificate, and `lost` did not.
     swarm?.nodes.set('half', { id: 'half', machine: 'm4', ...node })
     swarm?.nodes.set('lost', { id: 'lost', machine: '', ...node })
     Object.assign(machines.machine('m4'), { state: 'error', nodeId: 'half', swarm })
@@ -153,7 +153,7 @@ describe('a server that goes down', () => {
     expect(machines.describeSwarm('m1').nodes).toEqual(allNodes.slice(0, 3))
   })
 
-  it('stops the run until it is back if quorum is lost', async () => {
+  it('stops the setup until the server recovers, if the swarm has lost quorum', async () => {
     const isCounted = (request: string): boolean => isNode('m2')() && request === 'm1 GET /nodes'
     expect((await runLosing('m2', isCounted)).operation.error?.code).toBe('swarm.noQuorum')
     machines.machine('m2').dead = false

@@ -1,4 +1,4 @@
-// The network test restarts Docker only on isolated servers.
+// After a failed network test, Docker is restarted only on servers that have no connectivity with the others.
 import { expect, it } from 'vitest'
 import type { MachineSpec } from '../setupDocument.ts'
 import { findIsolatedMachines } from './verify.ts'

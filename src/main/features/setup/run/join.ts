@@ -17,10 +17,15 @@ import { isInTargetSwarm, canForceLeave, otherSwarmError, assertUnlocked } from 
 import { type RunContext, engineOf, machineOf, type StepHandler } from './stepHandler.ts'
 import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 
-/** Same timeout as the Docker CLI. The daemon responds to a join after 20 s but keeps trying in the background. */
+/**
+ * The same timeout as in the Docker CLI. The daemon returns from a join request after at most 20 s, but it
+ * keeps trying to join in the background.
+ */
 const JOIN_TIMEOUT_MS = 60_000
 const READY_TIMEOUT_MS = 30_000
-/** A restarted daemon rejoins its swarm automatically once enough managers respond. */
+/**
+ * How long to wait for a restarted daemon to rejoin its swarm, which it does once enough managers respond.
+ */
 const REJOIN_TIMEOUT_MS = 20_000
 /** Managers can take this long to reconnect after a network partition. */
 const LEADER_TIMEOUT_MS = 150_000
@@ -66,8 +71,8 @@ export const join: StepHandler = {
     let remark = ''
     if (nodeId === null) {
       assertUnlocked(machine.name, before)
-      // A partially joined manager must not leave a swarm that has lost quorum. Read the join parameters first,
-      // because that request fails without quorum.
+      // Read the join parameters before cleaning up a partial join. The request fails if the swarm has lost
+      // quorum, and in that case a partially joined manager must not leave the swarm.
       const joinParams = await readJoinParams(context, machine, manager)
       const staleNodeId = await leavePartialJoin(context, machine, engine)
       nodeId = await sendJoin(context, machine, engine, joinParams)
@@ -114,7 +119,7 @@ async function sendJoin(
       context.signal,
     )
   } catch (error) {
-    // A previous process may have sent the same request just before it was killed.
+    // Swarmdeck may have sent the same request just before it was killed. Check whether that join succeeded.
     const isDuplicate = context.isRetry && error instanceof AppError && error.code === 'swarm.already'
     const membership = isDuplicate ? await waitForPendingJoin(context, machine, engine) : null
     if (
@@ -127,7 +132,10 @@ async function sendJoin(
   }
 }
 
-/** A manager whose join was interrupted may already be a Raft member, so give it time to recover. */
+/**
+ * If an earlier attempt to join a manager was interrupted, the manager may already count toward the quorum.
+ * This gives it time to finish joining before it is forced to leave.
+ */
 async function waitForPendingJoin(
   context: RunContext,
   machine: MachineSpec,
@@ -184,7 +192,7 @@ async function waitUntilReady(
   )
 }
 
-/** An interrupted undo can leave the node drained. See removeMachine.ts. */
+/** Undoing a setup drains a node before removing it, so an interrupted undo can leave the node drained. */
 const wasDrainedByUndo = ({ spec, isRetry }: RunContext, { availability }: SwarmNode): boolean =>
   spec.kind === 'join' && isRetry && availability === 'drain'
 
@@ -193,7 +201,7 @@ function isFullyJoined({ kind }: RunSpec, nodes: readonly SwarmNode[], node: Swa
   if (node.state !== 'ready') return false
   if (node.role === 'worker') return true
   const reachable = ({ manager }: SwarmNode): boolean => manager?.reachability === 'reachable'
-  // In an existing swarm, another manager may have been down for a long time.
+  // In an existing swarm, wait only for this manager, because another manager may have been down all along.
   return (
     reachable(node) && (kind === 'join' || nodes.every((each) => each.manager === null || reachable(each)))
   )

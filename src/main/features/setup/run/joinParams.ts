@@ -32,8 +32,8 @@ export async function readJoinParams(
 }
 
 /**
- * Waits up to ten seconds for managers that someone else is adding to finish joining. The managers from
- * this setup have already joined. Throws if the user stops the setup.
+ * Waits up to ten seconds if someone else is adding a manager, because two managers must not join at the same
+ * time. Managers that this setup added are ignored. Throws if the user stops the setup.
  */
 async function waitForJoiningManagers(context: RunContext, manager: Engine): Promise<void> {
   const { spec, signal, stop } = context
@@ -67,11 +67,11 @@ function managerAddresses(
       if (manager?.reachability !== 'reachable') return []
       // A manager restored on a different server keeps reporting its old address.
       const old = id === queriedManager.nodeId ? findStaleAddress(node, queriedManager.nodeAddress) : null
-      if (old !== null) return [{ leader: manager.leader, own: old.now }]
+      if (old !== null) return [{ leader: manager.leader, joinAddress: old.now }]
       // A leader may report its listen address (0.0.0.0) instead of a reachable one.
-      const own = manager.address.startsWith('0.0.0.0') ? `${address}:2377` : manager.address
-      return [{ leader: manager.leader, own }]
+      const joinAddress = manager.address.startsWith('0.0.0.0') ? `${address}:2377` : manager.address
+      return [{ leader: manager.leader, joinAddress }]
     })
     .sort((a, b) => Number(b.leader) - Number(a.leader))
-    .map(({ own }) => own)
+    .map(({ joinAddress }) => joinAddress)
 }

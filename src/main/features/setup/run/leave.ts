@@ -30,7 +30,10 @@ export async function leave(context: RunContext, machine: MachineSpec): Promise<
   return detail
 }
 
-/** Throws `swarm.locked` if Docker is locked and its swarm ID cannot be read from disk. */
+/**
+ * Returns true if the server is in the setup's swarm and can be forced to leave. Throws `swarm.locked` if
+ * Docker is locked and the swarm ID cannot be read from disk.
+ */
 async function mayLeave(
   context: RunContext,
   machine: MachineSpec,

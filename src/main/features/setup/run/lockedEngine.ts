@@ -8,10 +8,10 @@ import type { MachineSpec } from '../setupDocument.ts'
 import type { RunContext } from './stepHandler.ts'
 
 /**
- * Checks whether a locked server is in the setup's target swarm.
- * Returns `untold` if the node certificate cannot be read.
- * Returns `foreign` if the setup has not saved a swarm ID yet, because it saves the ID before it enables
- * autolock.
+ * Checks whether a locked server is in the setup's swarm (`ours`) or in another swarm (`foreign`). Returns
+ * `untold` if the node certificate cannot be read.
+ * The setup saves its swarm ID before it turns autolock on. If no ID has been saved yet, a locked server must
+ * therefore be in another swarm.
  */
 export async function identifyLockedSwarm(
   context: RunContext,
@@ -22,7 +22,7 @@ export async function identifyLockedSwarm(
   return swarmId === context.spec.swarmId ? 'ours' : 'foreign'
 }
 
-/** Returns null if there is no shell, root access or certificate. */
+/** Returns null if the certificate is missing, or if Swarmdeck lacks the shell or root access to read it. */
 async function readSwarmIdFromDisk(
   { tools, signal }: RunContext,
   { id }: MachineSpec,

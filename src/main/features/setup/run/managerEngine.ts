@@ -1,5 +1,5 @@
-// Picks a manager to query. For an existing swarm, this is the connected manager. Otherwise, it is the
-// first of the setup's managers that responds.
+// Picks the manager that receives the setup's Docker API requests. An existing swarm uses the manager that
+// Swarmdeck is connected to. A new swarm uses the first manager that responds.
 import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { engineRequest } from '../../../core/docker/engineRequest.ts'
@@ -11,7 +11,7 @@ const PING_TIMEOUT_MS = 5000
 /**
  * If no manager responds, throws the error from the first manager. Throws `swarm.none` if the swarm does
  * not exist yet.
- * @param except the ID of a server that is about to leave
+ * @param except the ID of a server to skip, because it is still joining or is about to leave
  */
 export async function managerEngine(
   { tools, spec, signal }: Pick<RunContext, 'tools' | 'spec' | 'signal'>,
@@ -51,14 +51,16 @@ export function managerEngines({
     : joined.map(({ id }) => tools.host(id).engine(signal))
 }
 
-/** The manager that created the swarm is listed first. */
+/** Lists the managers that have already joined, starting with the manager that created the swarm. */
 export function joinedManagers(spec: RunSpec): readonly MachineSpec[] {
   const joined = spec.machines.filter(({ id, role }) => role === 'manager' && spec.nodeIds[id] !== undefined)
   const first = joined.find(({ id }) => id === spec.first)
   return [...(first === undefined ? [] : [first]), ...joined.filter((each) => each !== first)]
 }
 
-/** A dead connection looks healthy until it is used, so requests need a time limit. Throws `timeout`. */
+/**
+ * Throws `timeout` if `work` takes too long. Without a time limit, a request on a dead connection would hang.
+ */
 export async function runWithTimeout<T>(
   timeoutMs: number,
   signal: AbortSignal,

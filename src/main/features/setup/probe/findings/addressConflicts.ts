@@ -45,7 +45,7 @@ export function compareAddresses(
     return blocking(
       'address',
       `The address ${first.address} is also used by ${duplicates.map((each) => each.name).join(' and ')}`,
-      'Each node needs a unique address. Change it on one of the servers.',
+      'Each node needs a unique address. Change the address on one of the servers.',
     )
   const advertised = context.addresses?.get(peer.machineId) ?? best.address
   const { version } = peer.facts.docker
@@ -65,13 +65,13 @@ export function compareAddresses(
   return own
 }
 
-/** The ingress network and the network test take the first two subnets. */
+/** The setup itself needs the first two subnets of the pool: one for ingress and one for the network test. */
 const SETUP_SUBNET_COUNT = 2
 
 export function subnetFindings({ facts }: NamedMachine, context: ComparisonContext): Finding[] {
   const isNewSwarm = context.targetSwarmId === null
-  // The address pool of an existing swarm cannot change. For such a swarm, report only overlapping Docker
-  // networks, which the user can recreate.
+  // The address pool of an existing swarm cannot be changed. In that case, report only overlaps with local
+  // Docker networks, because the user can recreate those networks with another subnet.
   const used = (facts.subnets ?? []).filter(({ isDocker }) => isDocker || isNewSwarm)
   const overlaps = findPoolOverlaps(used, context)
   if (overlaps.length === 0) return []

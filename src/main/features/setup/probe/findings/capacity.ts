@@ -1,4 +1,4 @@
-// Findings about a server's disk space, memory and kernel.
+// Checks a server's disk space, memory and kernel modules.
 import type { Finding, MachineFacts } from '../../../../../shared/model/setup.ts'
 import { formatPreciseBytes } from '../../../../../shared/text/units.ts'
 import {
@@ -59,13 +59,13 @@ const pruneRemedy = (target: RemedyTarget) =>
 export function memoryFinding({ reading }: Inspection): Finding {
   const { memoryBytes, cpus } = reading.facts
   if (memoryBytes === null)
-    return warning('memory', 'The memory size could not be read', 'A manager needs 512 MiB.')
+    return warning('memory', 'The memory size could not be read', 'A manager needs 512 MiB of memory.')
   const text = `${formatPreciseBytes(memoryBytes)} of memory${cpus === null ? '' : `, ${cpus} ${cpus === 1 ? 'CPU' : 'CPUs'}`}`
   if (memoryBytes < RECOMMENDED_MEMORY_BYTES)
     return warning(
       'memory',
       text,
-      'A manager needs 512 MiB. Use this server as a worker for light workloads.',
+      'A manager needs 512 MiB of memory. Use this server as a worker for light workloads.',
     )
   return passed('memory', text)
 }
@@ -95,7 +95,7 @@ export function kernelFinding(inspection: Inspection): Finding {
     return warning(
       'kernel',
       ipvsMissingText,
-      'The server can join, but it cannot forward traffic to services. Its published ports work only with mode: host, and its containers reach a service by name only if that service has endpoint_mode: dnsrr.',
+      'The server can join, but it cannot forward traffic to services. Ports on this server must be published with “mode: host”. Its containers can reach a service by name only if that service uses “endpoint_mode: dnsrr”.',
       moduleRemedies(target, facts, 'ip_vs'),
     )
   const unknownModules = [
@@ -108,7 +108,7 @@ export function kernelFinding(inspection: Inspection): Finding {
   return passed('kernel', 'The overlay, vxlan and ip_vs kernel modules are available')
 }
 
-/** Some distributions ship these modules in a separate package. */
+/** Suggests installing the extra kernel modules package, on distributions that have such a package. */
 function moduleRemedies(target: RemedyTarget, { os }: MachineFacts, module: string) {
   const family = getOsFamily(os)
   const install =

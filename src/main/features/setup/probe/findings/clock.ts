@@ -5,8 +5,8 @@ import { rootRemedy, blocking, passed, warning, type RemedyTarget } from './find
 /** Clock skew above this limit puts logs and events out of order. */
 export const CLOCK_WARNING_MS = 1000
 /**
- * Clock skew above this limit suggests that the clock is not synchronized. Swarm backdates certificates by one
- * hour, so a server that is more than an hour behind cannot join.
+ * Clock skew above this limit blocks the setup, because the clock is probably not synchronized and will keep
+ * drifting. Once a clock is an hour behind, the server rejects new Swarm certificates as not yet valid.
  */
 export const CLOCK_BLOCKING_MS = 30_000
 
@@ -53,7 +53,10 @@ export function clockFinding(
   )
 }
 
-/** The command shifts the clock by an offset, so it stays correct if it is run later. Accurate to half a second. */
+/**
+ * The command shifts the clock by an offset instead of setting a fixed time, so it is still correct if it
+ * runs later. The offset is rounded to whole seconds.
+ */
 function setClockRemedy(target: RemedyTarget, skewMs: number): Remedy {
   const seconds = Math.round(Math.abs(skewMs) / 1000)
   return rootRemedy(target, {

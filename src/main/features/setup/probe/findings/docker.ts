@@ -70,8 +70,9 @@ export function dockerFindings(inspection: Inspection): Finding[] {
 }
 
 /**
- * Warns about Docker's nftables backend. It works with Swarm if `iptables` is off or `swarm-nftables` is on.
- * The Docker API reports neither setting, so the finding does not block the setup.
+ * Warns if Docker uses the nftables backend. That backend works with Swarm only if the `iptables` option is
+ * off or the `swarm-nftables` feature is on. The Docker API reports neither setting, so this is only a
+ * warning.
  */
 function firewallBackendFindings(inspection: Inspection): Finding[] {
   const { engine } = inspection

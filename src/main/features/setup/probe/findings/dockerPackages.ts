@@ -17,9 +17,9 @@ import { shellLine } from '../../../../../shared/text/shellQuote.ts'
 const script = 'curl -fsSL https://get.docker.com | sh'
 
 /**
- * A new server often runs automatic updates on first boot, and apt waits for only some of its locks. This
- * script therefore polls /proc/locks until the lock files are released. It then finishes any interrupted
- * installation.
+ * A new server often runs automatic updates on first boot, which locks the package manager. apt can wait for
+ * some of these locks but fails on others, so the commands first poll /proc/locks until all are released.
+ * They then finish any interrupted package installation and install Docker.
  */
 const debian = [
   [
@@ -49,7 +49,7 @@ const packages: Readonly<Record<OsFamily, readonly string[]>> = {
   other: [script],
 }
 
-/** The first releases that package Docker Engine 20.10 or later. */
+/** The earliest release of each distribution whose packages include Docker Engine 20.10 or later. */
 const minOsVersions: Readonly<Record<string, string>> = { debian: '11', ubuntu: '18.04', alpine: '3.13' }
 
 /** Installs the package, starts and enables the service, and adds a non-root user to the docker group. */
@@ -82,12 +82,12 @@ export const upgradeDockerRemedy = (target: RemedyTarget): Remedy =>
     id: 'docker.own',
     label: 'Upgrade Docker',
     commands: [script],
-    note: 'Update the system first. If that does not upgrade Docker, remove the distribution’s packages and run this script to install the official ones. Containers stop during the upgrade.',
+    note: 'Update the system first. If that does not upgrade Docker, remove the distribution’s Docker packages and run this script to install the official packages. Containers stop during the upgrade.',
   })
 
 /**
- * Problems with package sources must be fixed manually. Only the user knows which source entry is correct
- * and what else the source file is needed for.
+ * Reports invalid apt sources. Swarmdeck does not fix them automatically, because only the user knows which
+ * entry is correct and which other software depends on it.
  */
 export function packageFindings(inspection: Inspection): Finding[] {
   const { aptError, aptFiles, facts } = inspection.reading

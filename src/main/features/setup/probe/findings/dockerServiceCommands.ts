@@ -9,7 +9,7 @@ export interface ServiceCommands {
   readonly reload: readonly string[]
 }
 
-/** Some init systems return before Docker is ready. */
+/** With some init systems, the start command returns before Docker is ready to accept requests. */
 const waitForDocker = `timeout 30 sh -c 'until docker info >/dev/null 2>&1; do sleep 1; done'`
 const sendSighup = 'kill -HUP "$(pidof dockerd | cut -d" " -f1)"'
 

@@ -1,4 +1,4 @@
-// Findings about the services that a server exposes: the swarm ports, SSH passwords and the Docker API.
+// Checks a server for security risks: open swarm ports, SSH password logins and an unprotected Docker API.
 import { restrictRemedyId, type Finding } from '../../../../../shared/model/setup.ts'
 import { restrictCommands } from '../../firewallPlan.ts'
 import { manualRemedy, passed, rootRemedy, toRemedyTarget, warning, type Inspection } from './finding.ts'
@@ -30,7 +30,7 @@ function firewallFinding(inspection: Inspection): Finding {
       id: restrictRemedyId,
       label: 'Restrict the swarm ports',
       commands: restrictCommands,
-      note: `${risk} Swarmdeck cannot see your provider’s firewall. This fix runs after the servers have joined, persists after a reboot, and is undone if the network test fails. SSH and published ports are not affected.`,
+      note: `${risk} Swarmdeck cannot see your provider’s firewall. The rules are added after the servers have joined and persist after a reboot. They are removed if the network test fails. SSH and published ports are not affected.`,
     }),
   ])
 }

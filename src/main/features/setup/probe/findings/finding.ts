@@ -1,4 +1,5 @@
-// Builders for findings and their remedies.
+// Helpers that create findings and remedies. A finding is the result of one check on a server. A remedy is a
+// list of commands that fixes a problem.
 import type { AppError } from '../../../../../shared/errors.ts'
 import type { Finding, Remedy } from '../../../../../shared/model/setup.ts'
 import type { EngineStatus } from '../machine/engineStatus.ts'
@@ -25,7 +26,7 @@ export const passed = (about: FindingTopic, text: string): Finding => ({
   error: null,
 })
 
-/** `text` is a clause without a final period. `reason` is a sentence that explains why it matters. */
+/** `text` states the problem, without a final period. `reason` explains why the problem matters. */
 export const warning = (
   about: FindingTopic,
   text: string,
@@ -48,13 +49,13 @@ export const blocking = (
   error: error?.toData() ?? null,
 })
 
-/** The server on which a remedy's commands run. */
+/** The server on which the commands of a fix run. */
 export interface RemedyTarget {
   readonly machineId: string
   readonly root: 'root' | 'sudo' | 'none'
 }
 
-/** Without root access, the commands are only shown as a suggestion. */
+/** Creates a fix that runs as root. If Swarmdeck has no root access, it only shows the commands. */
 export const rootRemedy = (
   target: RemedyTarget,
   remedy: Pick<Remedy, 'id' | 'label' | 'commands' | 'note' | 'destructive'>,
@@ -64,7 +65,7 @@ export const rootRemedy = (
   runnable: target.root !== 'none',
 })
 
-/** A remedy that needs human judgment. Swarmdeck shows its commands but never runs them. */
+/** Creates a fix that the user must review and apply. Swarmdeck shows the commands but never runs them. */
 export const manualRemedy = (
   target: RemedyTarget,
   remedy: Pick<Remedy, 'id' | 'label' | 'commands' | 'note'>,

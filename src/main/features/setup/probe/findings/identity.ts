@@ -48,8 +48,8 @@ function isSameMachine(one: MachineFacts, other: MachineFacts): boolean {
 }
 
 /**
- * Since Docker 23, the engine ID is stored in the `engine-id` file in the data root. Earlier versions
- * derive the ID from key.json, and newer versions still read that file.
+ * Deletes both files that can determine the engine ID. Docker 23 and later store the ID in `engine-id` in the
+ * data root. Earlier versions derive it from key.json, which later versions also still read.
  */
 function newEngineIdRemedy(peer: NamedMachine) {
   const service = dockerService(peer.facts)

@@ -1,4 +1,4 @@
-// Findings about the SSH login, host key, operating system and root access.
+// Checks a server's SSH login, host key, operating system and root access.
 import { AppError, type ErrorCode } from '../../../../../shared/errors.ts'
 import type { Finding, MachineFacts } from '../../../../../shared/model/setup.ts'
 import { classifySudoError } from '../../../../core/hosts/sudoPassword.ts'

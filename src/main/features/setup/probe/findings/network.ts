@@ -1,4 +1,4 @@
-// Findings about a server's hostname, addresses and MTU. Used by the per-server and cross-server checks.
+// Checks a server's hostname, addresses and MTU. These checks run again when servers are compared.
 import { ingressCommands } from '../../../../../shared/network/ingressCommands.ts'
 import type { Finding, MachineFacts } from '../../../../../shared/model/setup.ts'
 import { rootRemedy, blocking, manualRemedy, passed, warning, type RemedyTarget } from './finding.ts'
@@ -53,8 +53,8 @@ export function addressFinding(facts: Pick<MachineFacts, 'addresses'>): Finding 
 }
 
 /**
- * Returns the MTU of the interface that has the advertised address. The default route may use another
- * interface. If no interface is known to have the address, this uses the first one.
+ * Returns the MTU of the interface that has the advertised address, which may differ from the interface of
+ * the default route. Falls back to the first interface if the address is not found.
  */
 export const mtuAt = (
   { addresses }: Pick<MachineFacts, 'addresses'>,
@@ -91,7 +91,7 @@ export function mtuFinding(
           `docker network create --driver overlay --opt com.docker.network.driver.mtu=${minMtu} NAME`,
           ...ingressCommands(minMtu),
         ],
-        note: `After the setup, run this on a manager for each overlay network. Recreate ingress, the network that routes published ports, while no service publishes a port. The option takes the servers’ MTU; containers get ${minMtu - VXLAN_OVERHEAD_BYTES}.`,
+        note: `After the setup, run these commands on a manager. Repeat the first command for each overlay network. The others recreate ingress, the network that routes published ports, and work only while no service publishes a port. The option is set to the servers’ MTU; containers get ${minMtu - VXLAN_OVERHEAD_BYTES}.`,
       }),
     ],
   )

@@ -1,4 +1,4 @@
-// Checks whether a server is already in a swarm. Used by the per-server and cross-server checks.
+// Checks whether a server is already in a swarm. This check runs again when servers are compared.
 import { assertNever } from '../../../../../shared/errors.ts'
 import type { Finding, MachineFacts } from '../../../../../shared/model/setup.ts'
 import { rootRemedy, blocking, passed, type RemedyTarget } from './finding.ts'
@@ -6,12 +6,15 @@ import { rootRemedy, blocking, passed, type RemedyTarget } from './finding.ts'
 export interface SwarmContext {
   /** Null if the setup creates a new swarm. */
   readonly targetSwarmId: string | null
-  /** Node IDs of the target swarm. A worker may not know its swarm ID, but always knows its node ID. */
+  /**
+   * The IDs of the target swarm's nodes. Workers are recognized by node ID, because they may not report a
+   * swarm ID.
+   */
   readonly members?: ReadonlySet<string>
 }
 
 const dockerErrorPrefix = ' Docker reports: '
-/** Recovers Docker's error message from an earlier finding. */
+/** Extracts Docker's error message from the `reason` text of an earlier `swarmFinding` result. */
 export const extractSwarmError = (finding: Finding | undefined): string =>
   finding?.reason.split(dockerErrorPrefix)[1] ?? ''
 
@@ -45,7 +48,7 @@ export function swarmFinding(
       return blocking(
         'swarm',
         `A manager of ${isInTargetSwarm ? 'this swarm' : swarmLabel}, which is locked`,
-        'Docker has been waiting for the unlock key since it started. Unlock the swarm on the server, or leave that swarm.',
+        'Docker is waiting for the unlock key. Unlock the swarm on the server, or make the server leave that swarm.',
         leave,
       )
     case 'error':

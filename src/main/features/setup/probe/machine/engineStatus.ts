@@ -1,4 +1,4 @@
-// Queries a server's Docker daemon (GET /version, GET /info) and merges the result into its facts.
+// Reads /version and /info from a server's Docker daemon and adds the results to the server's details.
 import { z } from 'zod'
 import type { AppError } from '../../../../../shared/errors.ts'
 import type { MachineFacts } from '../../../../../shared/model/setup.ts'
@@ -41,7 +41,7 @@ const engineVersion = z.object({
 })
 type EngineVersion = z.infer<typeof engineVersion>
 
-/** Throws only if the signal aborts. */
+/** Returns a failure as a status instead of throwing it. Throws only if the signal aborts. */
 export async function queryEngine(host: Host, signal: AbortSignal): Promise<EngineStatus> {
   try {
     const engine = await host.engine(signal)
@@ -56,7 +56,7 @@ export async function queryEngine(host: Host, signal: AbortSignal): Promise<Engi
   }
 }
 
-/** Values from the Docker API override those read from disk. */
+/** Merges the Docker API's values into the inspection script's results. The API's values take precedence. */
 export function withEngine(reading: MachineReading, status: EngineStatus): MachineReading {
   const { facts } = reading
   if (status.kind === 'fails') {

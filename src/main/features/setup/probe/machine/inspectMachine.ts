@@ -1,4 +1,4 @@
-// Inspects a server over a single connection and reports one finding per topic.
+// Collects a server's details over a single connection, and runs the checks that involve only that server.
 import { AppError } from '../../../../../shared/errors.ts'
 import type { Finding } from '../../../../../shared/model/setup.ts'
 import type { Host, Shell } from '../../../../core/hosts/host.ts'
@@ -24,7 +24,7 @@ import { packageFindings } from '../findings/dockerPackages.ts'
 const INSPECT_TIMEOUT_MS = 25_000
 const DEFAULT_DATA_PATH_PORT = 4789
 
-/** Throws only if the signal aborts. */
+/** Returns failures as part of the result. Throws only if the signal aborts. */
 export async function inspectMachine(
   options: { readonly machineId: string; readonly host: Host; readonly onStep: (step: string) => void },
   now: () => number,
@@ -58,8 +58,8 @@ export async function inspectMachine(
 }
 
 /**
- * Runs the inspection script. If the user gave the password that sudo requires, the script runs again as
- * root. Throws shell errors.
+ * Runs the inspection script. If sudo requires a password and the user has provided it, the script runs a
+ * second time as root. Errors from the shell are passed on.
  */
 export async function readMachine(
   shell: Shell,
@@ -70,7 +70,8 @@ export async function readMachine(
   let receivedAt: number | null = null
   const { stdout } = await shell.run(machineScript, { signal, onOutput: () => (receivedAt ??= now()) })
   const read = parseMachine(stdout)
-  // The script prints the time first. Assume that it was sampled halfway through the round trip.
+  // The script prints the server's time first. To allow for network latency, assume that the time was read
+  // halfway between sending the command and receiving the first output.
   const clockOffsetMs =
     read.time === null ? null : Math.round(read.time - (sentAt + (receivedAt ?? now())) / 2)
   const userReading = { ...read, facts: { ...read.facts, clockOffsetMs } }

@@ -1,10 +1,13 @@
-// The parsed output of the inspection script. It has the facts that the API returns, plus details that are
-// only used to produce findings.
+// The parsed output of the script that inspects a server. `facts` is returned by Swarmdeck's API. The other
+// fields are used only by the server checks.
 import type { MachineFacts } from '../../../../../shared/model/setup.ts'
 import type { RemoteAccess } from '../../../../core/hosts/remoteAccess.ts'
 
 export interface MachineReading {
-  /** `docker` and `swarm` come from files and processes. Values from the Docker API override them. */
+  /**
+   * The script infers `docker` and `swarm` from files and processes. If Docker responds, both are later
+   * replaced with values from its API.
+   */
   readonly facts: MachineFacts
   /** For example, `Linux` or `Darwin`. Empty if the script did not run. */
   readonly system: string

@@ -45,7 +45,8 @@ export function parseMachine(output: string): MachineReading {
         liveRestore: installed ? liveRestoreInFile : null,
         storageDriver: null,
       },
-      // Leftover swarm state becomes active again once Docker is installed.
+      // Even if Docker is not installed, a leftover node certificate means that the server would rejoin its
+      // old swarm after the installation.
       swarm: { state: installed || member.nodeId !== null ? 'unknown' : 'inactive', ...member },
       clockOffsetMs: null,
       addresses: parseAddresses(lines),
@@ -99,7 +100,7 @@ function modulesOf(lines: readonly string[]): MachineFacts['modules'] {
   return { overlay: get('overlay'), vxlan: get('vxlan'), ipvs: get('ipvs'), nfs: get('nfs') }
 }
 
-/** Tables managed by iptables, firewalld or Docker. Their rules are detected separately. */
+/** The nftables tables that iptables, firewalld or Docker manage. They do not count as a custom firewall. */
 const managedTables = /^table (ip6? (filter|nat|mangle|raw|security)|inet firewalld|ip6? docker-bridges)\b/
 
 function firewallOf(lines: ScriptLines): MachineFacts['firewall'] {
@@ -115,7 +116,9 @@ function firewallOf(lines: ScriptLines): MachineFacts['firewall'] {
   return lines.has('iptables') ? 'iptables' : 'none'
 }
 
-/** In a swarm certificate, O is the swarm ID, CN the node ID and OU the role. */
+/**
+ * Parses the subject of a node certificate: `O` is the swarm ID, `CN` is the node ID and `OU` is the role.
+ */
 function memberOf(lines: readonly string[]): Omit<MachineFacts['swarm'], 'state'> {
   const none = { nodeId: null, clusterId: null, manager: false }
   if (lines.length === 0) return none
@@ -128,7 +131,10 @@ function memberOf(lines: readonly string[]): Omit<MachineFacts['swarm'], 'state'
   }
 }
 
-/** Converts nanoseconds to milliseconds. BusyBox `date` prints only seconds, so assume the middle of the second. */
+/**
+ * Converts the output of `date +%s%N` to milliseconds. BusyBox prints only whole seconds, so 500 ms is added
+ * to minimize the error.
+ */
 function timeOf(text: string): number | null {
   if (!/^\d{10,}$/.test(text)) return null
   return text.length > 13 ? Number(BigInt(text) / 1000n) / 1000 : Number(text) * 1000 + 500

@@ -28,8 +28,8 @@ export function parseSubnets(lines: ScriptLines): UsedSubnets {
 }
 
 /**
- * Adds the Docker network name to each bridge subnet. Also adds Docker networks that have no address on
- * the host, such as macvlan networks.
+ * Adds the subnets of the server's local Docker networks. Bridge subnets are then listed by network name
+ * instead of interface name. Networks without an address on the host, such as macvlan, are included too.
  */
 export async function withDockerSubnets(
   facts: MachineFacts,
@@ -43,7 +43,7 @@ export async function withDockerSubnets(
     return { ...facts, subnets: withoutRepeats([...local, ...(facts.subnets ?? [])]) }
   } catch {
     signal.throwIfAborted()
-    // The bridges are still listed under their interface names.
+    // Ignore the error. The subnets of bridge networks are already listed under their interface names.
     return facts
   }
 }
