@@ -1,4 +1,5 @@
-// Builds the spec of a run from the user's choices, the check results and the recommendations.
+// Builds the configuration that a setup runs with: each server's role and address, and the swarm options.
+// Settings that the user did not choose get recommended values, based on the server check results.
 import type { MachineFacts, Finding, MachineCheck, MachinePlan, Setup } from '../../../shared/model/setup.ts'
 import { planFirewall } from './firewallPlan.ts'
 import { findReducedMtu } from './overlayOptions.ts'
@@ -72,13 +73,15 @@ export function addressesOf(input: AddressInput): ReadonlyMap<string, string> {
 }
 
 /**
- * Returns the addresses from the previous run. Check results are lost when Swarmdeck restarts. If only
- * some servers are then checked again, a new recommendation could differ from the addresses in use.
+ * Returns the advertise addresses that the previous run used, unless a server no longer has its address.
+ * Reusing them keeps a resumed setup consistent. Check results are lost when Swarmdeck restarts, so a new
+ * recommendation could be based on only some of the servers and pick different addresses.
  */
 function previousAddresses({ choices, localChecks, previous }: AddressInput): ReadonlyMap<string, string> {
-  const kept = previous?.machines.filter(({ id }) => choices.machines.some((each) => each.id === id)) ?? []
+  const remaining =
+    previous?.machines.filter(({ id }) => choices.machines.some((each) => each.id === id)) ?? []
   return new Map(
-    kept.flatMap(({ id, address: before }) => {
+    remaining.flatMap(({ id, address: before }) => {
       const address = choices.plans[id]?.advertise ?? before
       const found = factsOf(localChecks, id)?.addresses ?? []
       const isStillAssigned = found.length === 0 || found.some((each) => each.address === address)
@@ -90,7 +93,10 @@ function previousAddresses({ choices, localChecks, previous }: AddressInput): Re
 const factsOf = (checks: readonly MachineCheck[], id: string): MachineCheck['facts'] =>
   checks.find(({ machineId }) => machineId === id)?.facts ?? null
 
-/** Recommends an address pool unless the user chose one. Network settings cannot change after the swarm is created. */
+/**
+ * Returns the swarm options, with a recommended address pool if the user did not choose one. Once the swarm
+ * exists, its original network settings are returned, because Docker cannot change them.
+ */
 export function optionsOf(
   input: Pick<RunSpecInput, 'kind' | 'choices' | 'localChecks' | 'previous'>,
 ): RunSpec['options'] {
@@ -103,14 +109,15 @@ export function optionsOf(
   }
   if (options.addressPools.length > 0) return options
   const facts = machines.map(({ id }) => factsOf(localChecks, id))
-  // Check results are lost on restart, so a resumed run keeps its pool.
+  // Recommending a pool requires every server's check results, which are lost when Swarmdeck restarts. If
+  // any are missing, reuse the pool from the previous run.
   if (previous !== null && facts.includes(null))
     return { ...options, addressPools: previous.options.addressPools }
   const used = facts.flatMap((each) => each?.subnets ?? [])
   return { ...options, addressPools: recommendPools(used, options.subnetSize) }
 }
 
-/** Throws `setup.notReady` with the field to fix. */
+/** Throws `setup.notReady` if the setup cannot start yet. The error names the field that the user must fix. */
 export function buildRunSpec(input: RunSpecInput): RunSpec {
   assertReady(input)
   const { choices, previous, startedIds } = input
@@ -171,9 +178,9 @@ const widths = [3, 2, 1] as const
 type Width = (typeof widths)[number]
 
 /**
- * Returns an address by server ID. Subnet masks are rarely known, so networks are inferred from address
+ * Returns an advertise address for each server ID. Subnet masks are rarely known, so networks are inferred from
  * prefixes. If the servers share no network, each uses the address of its default route.
- * @param fixed addresses that are already advertised, for example by existing nodes. Their network is preferred.
+ * @param fixed addresses that other nodes already advertise. Addresses on the same network are preferred.
  */
 export function recommendAddresses(
   machines: readonly Machine[],
@@ -200,7 +207,10 @@ export function recommendAddresses(
   )
 }
 
-/** Drops addresses that several servers have, such as 10.0.2.15 on every VirtualBox VM. They are unreachable. */
+/**
+ * Drops any address that more than one server has, such as 10.0.2.15 on every VirtualBox VM. The servers
+ * cannot reach each other at such an address.
+ */
 function withoutDuplicateAddresses(machines: readonly Machine[]): readonly Machine[] {
   const owners = new Map<string, number>()
   for (const { addresses } of machines) {
@@ -242,18 +252,18 @@ function createProximityScore(fixed: readonly string[]): (address: string) => nu
 function createNetworkFilter(machines: readonly Machine[]): (address: string) => boolean {
   const publicOf = (addresses: Addresses): Addresses => addresses.filter((each) => !isPrivate(each.address))
   const kinds = [
-    // Every cloud allocates private networks from 10.0.0.0/8, so a shared first octet means nothing.
-    { among: machines.map(({ addresses }) => privateOf(addresses)), least: 2 },
-    // If the private networks can reach each other (10.1.0.5 and 10.2.0.5), ignore other shared networks such
-    // as a VPN.
+    // Unrelated cloud networks all use 10.0.0.0/8, so private addresses must share at least two octets.
+    { candidates: machines.map(({ addresses }) => privateOf(addresses)), minWidth: 2 },
+    // Look for a shared non-private network, such as a VPN, only if the servers are unlikely to reach each
+    // other at their private addresses.
     ...(areRouted(machines)
       ? []
-      : [{ among: machines.map(({ addresses }) => publicOf(addresses)), least: 1 }]),
+      : [{ candidates: machines.map(({ addresses }) => publicOf(addresses)), minWidth: 1 }]),
   ]
-  // A single server has no shared network.
-  for (const { among, least: minWidth } of machines.length > 1 ? kinds : []) {
+  // With only one server, there are no addresses to compare.
+  for (const { candidates, minWidth } of machines.length > 1 ? kinds : []) {
     for (const width of widths.filter((each) => each >= minWidth)) {
-      const shared = findCommonNetwork(among, width)
+      const shared = findCommonNetwork(candidates, width)
       if (shared !== null) return (address) => networkOf(address, width) === shared
     }
   }
@@ -296,7 +306,7 @@ function findCommonNetwork(machines: readonly Addresses[], width: Width): string
   return candidates[0]?.[0] ?? null
 }
 
-/** Returns the private addresses. Addresses on a public interface are used only as a fallback. */
+/** Returns the private addresses. Any on a public interface are left out, unless there are no others. */
 function privateOf(addresses: Addresses): Addresses {
   const all = addresses.filter(({ address }) => isPrivate(address))
   const dedicated = all.filter((each) => !isOnPublicInterface(each, addresses))
@@ -317,7 +327,7 @@ const networksOf = (address: string): string[] => widths.map((width) => networkO
 function networkOf(address: string, width: Width): string {
   if (isIpv4(address)) {
     const network = address.split('.').slice(0, width).join('.')
-    // The private 172.16.0.1 must not match the public 172.105.0.1.
+    // Mark private networks, so that 172.16.0.1 (private) and 172.105.0.1 (public) get different keys.
     return isPrivate(address) ? `private ${network}` : network
   }
   // The first three or four groups identify an IPv6 site. Shorter prefixes are meaningless.

@@ -1,6 +1,5 @@
-// For each setup step, tests a server that loses power or its network. Every test runs and undoes the same
-// setup.
-// `failures.lab.ts` covers other kinds of failure.
+// Tests what happens when a server loses power or its network connection at each step of a setup. Every test
+// runs and undoes the same setup. `failures.lab.ts` covers other kinds of failure.
 import { execFile, execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
@@ -28,7 +27,7 @@ interface Scenario {
   readonly step: string
   readonly machine: string
   readonly how: 'kill' | 'cut'
-  /** `before`: the server fails before the step contacts it. `amid`: it fails during the step. */
+  /** Whether the server fails before the step contacts it (`before`) or during the step (`amid`). */
   readonly when: 'before' | 'amid'
 }
 
@@ -66,13 +65,13 @@ describe.skipIf(!canStartLab)('a server that is lost during setup, on the lab', 
   let lab: FreshLab
   let swarmdeck: SetupInstance
   let id = ''
-  /** The scenario that is waiting for its step to start. */
+  /** The next failure to inject. It is triggered when the setup reaches the scenario's step. */
   let armed: Scenario | null = null
   let faultInjected: Promise<unknown> = Promise.resolve()
 
   const injectFault = ({ how, machine, when }: Scenario): void => {
     const env = { ...process.env, LAB: lab.folder }
-    // The synchronous call blocks Swarmdeck, so the step sends no request before the failure.
+    // The synchronous call blocks the event loop, so the step cannot send a request until the server is down.
     if (when === 'before') execFileSync(script, [how, machine], { env })
     else
       faultInjected = new Promise((resolve, reject) => {
@@ -148,7 +147,7 @@ describe.skipIf(!canStartLab)('a server that is lost during setup, on the lab', 
           'node4 Ready',
         ])
       })
-      // The test network stays on a node until its last container is gone.
+      // Docker removes the test network only after its last container is gone, so poll for the result.
       await eventually(async () => {
         const overlays = ['network', 'ls', '-f', 'driver=overlay', '--format', '{{.Name}}']
         expect(await docker('node1', ...overlays)).toEqual(['ingress'])

@@ -1,4 +1,4 @@
-// Checks the servers of one setup, and collects the results that its plan needs.
+// Runs the pre-setup checks on a setup's servers, and collects the results for building the setup plan.
 import type { Setup } from '../../../shared/model/setup.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { MachineChecker } from './check/machineChecker.ts'
@@ -81,8 +81,8 @@ export class SetupChecks {
   }
 
   /**
-   * If the server is in a cluster that is saved in Swarmdeck, this adds the cluster's name to the finding.
-   * It also removes the offer to leave the swarm.
+   * A server that is already in a swarm fails its check. If that swarm is one of the user's saved clusters,
+   * the message is changed to name the cluster, and the suggested fix (leaving the swarm) is removed.
    */
   #withSwarmNamed(check: Setup['checks'][number]): Setup['checks'][number] {
     const swarmId = check.facts?.swarm.clusterId ?? null

@@ -43,7 +43,7 @@ export interface SetupDeps {
   readonly busyEndpoints: (except: string) => ReadonlyMap<string, string>
 }
 
-/** Appends a number if another connection has taken the name in the meantime. */
+/** Returns `preferred`, with a number appended if a connection already has that name. */
 export function findUnusedName(connections: readonly Pick<Connection, 'name'>[], preferred: string): string {
   const taken = new Set(connections.map(({ name }) => name.toLowerCase()))
   let name = preferred

@@ -1,5 +1,5 @@
-// The stored form of a setup, with the user's choices and the inputs of the run. Secrets are not included.
-// Neither are check results, which become outdated.
+// The JSON document that is stored for each setup. It holds the user's choices and the setup's progress.
+// Secrets are stored separately. Server check results are not stored, because they soon become outdated.
 import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
 import { setupChoices, swarmOptions, defaultVerifyImage } from '../../../shared/model/setup.ts'
@@ -16,8 +16,8 @@ export const machineSpec = z.object({
 export type MachineSpec = z.infer<typeof machineSpec>
 
 /**
- * The inputs of a setup run, plus the IDs that it gets from Docker. This is stored in the setup document's
- * `scene` field.
+ * The configuration that a setup runs with, plus the swarm and node IDs that Docker has assigned so far.
+ * It is stored in the `scene` field of the setup document.
  */
 export const runSpec = z.object({
   setupId: z.string(),
@@ -30,9 +30,12 @@ export const runSpec = z.object({
   verifyImage: z.string().nullable(),
   /** The smallest MTU among the servers, in bytes. Null unless it is below Docker's default. */
   mtu: z.number().int().nullable().default(null),
-  /** Null until the swarm has been created or read. */
+  /** Null until the setup has created the swarm or has inspected the existing swarm. */
   swarmId: z.string().nullable(),
-  /** Node IDs of the swarm's managers. A server is in the swarm if it lists any of them as a manager. */
+  /**
+   * Node IDs of the swarm's managers. Workers do not report a swarm ID, so a worker's swarm is identified by
+   * comparing its list of managers with this list.
+   */
   managers: z.array(z.string()),
   /** The manager addresses (`host:port`) that servers were told to join. */
   doors: z.array(z.string()).default([]),
@@ -43,7 +46,10 @@ export const runSpec = z.object({
   firewall: z.object({ hasRules: z.boolean(), machineIds: z.array(z.string()) }).optional(),
   /** Node IDs by server ID, for servers that have joined. */
   nodeIds: z.record(z.string(), z.string()),
-  /** `added` is true if this setup created the connection. Otherwise, `nameBefore` is the connection's original name. */
+  /**
+   * The saved connection to the swarm. `added` is true if the setup created the connection. If the setup
+   * renamed an existing connection instead, `nameBefore` holds the original name.
+   */
   connection: z.object({ id: z.string(), added: z.boolean(), nameBefore: z.string().optional() }).nullable(),
 })
 export type RunSpec = z.infer<typeof runSpec>
@@ -56,11 +62,11 @@ const currentDocument = z.object({
   updatedAt: z.iso.datetime(),
   choices: setupChoices,
   scene: runSpec.nullable(),
-  /** IDs of the servers on which a run has started an init or join. */
+  /** IDs of the servers on which the setup has attempted `docker swarm init` or `docker swarm join`. */
   begun: z.array(z.string()),
   /**
-   * This is set to `stopped` before a run starts, so that the stored value is correct if Swarmdeck is
-   * killed.
+   * The result of the last run, or null if the setup has never run. It is set to `stopped` as soon as a run
+   * starts, so that the stored value is correct if Swarmdeck is killed during the run.
    */
   ended: z.enum(['stopped', 'undone', 'done']).nullable(),
   /** True if an undo has started but not finished. */
@@ -70,7 +76,7 @@ const currentDocument = z.object({
 })
 export type SetupDocument = z.infer<typeof currentDocument>
 
-/** The run state that earlier releases stored instead of `begun` and `ended`. */
+/** Earlier releases stored progress in this format. It is converted to the current fields when it is read. */
 const legacyRun = z.object({
   state: z.enum(['running', 'stopped', 'undoing', 'undone', 'done']),
   steps: z.array(
@@ -117,7 +123,7 @@ export const setupDocument = z.preprocess((input) => {
   }
 }, currentDocument)
 
-/** @param name the name of the new or existing connection */
+/** Creates a draft setup. If `connectionId` is null, the setup creates a new swarm instead of joining one. */
 export function emptyDocument(name: string, connectionId: string | null): SetupDocument {
   const at = new Date().toISOString()
   return {

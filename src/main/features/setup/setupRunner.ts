@@ -1,4 +1,4 @@
-// Runs a setup, or undoes it, as an operation.
+// Runs or undoes a swarm setup. Each run is tracked in the list of operations.
 import type { Action } from '../../../shared/actions/index.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -19,10 +19,10 @@ import type { SetupChecks } from './setupChecks.ts'
 import { releaseConnection, saveConnection } from './setupConnection.ts'
 import { type SetupState, withoutMachines } from './setupState.ts'
 
-/** The interface that the add and remove actions use. */
+/** The methods that the `swarm.addMachines` and `swarm.removeMachines` actions call. */
 export interface MachineSetup {
   /**
-   * Throws `setup.notReady`.
+   * Throws `setup.notReady` if the setup cannot start yet.
    * @param without IDs of servers to skip
    */
   preview(without: readonly string[]): {
@@ -47,7 +47,7 @@ export class SetupRunner implements MachineSetup {
   readonly #deps: SetupDeps
   readonly #state: SetupState
   readonly #checks: SetupChecks
-  /** The next run waits until an undo has released the connection. */
+  /** Resolves when an undo has finished cleaning up the saved connection. The next run waits for this. */
   #disconnecting: Promise<void> = Promise.resolve()
 
   constructor(deps: SetupDeps, state: SetupState, checks: SetupChecks) {
@@ -64,7 +64,8 @@ export class SetupRunner implements MachineSetup {
   }
 
   /**
-   * Runs the setup. For a new swarm, it first saves a connection, because every action needs one.
+   * Runs the setup. Every action must belong to a saved connection, so for a new swarm, a connection to the
+   * first server is saved beforehand.
    * Throws `setup.notReady` or `setup.running`.
    */
   async run(skippedIds: readonly string[], caller: Caller): Promise<Operation> {
@@ -89,7 +90,7 @@ export class SetupRunner implements MachineSetup {
   }
 
   preview(skippedIds: readonly string[]): ReturnType<MachineSetup['preview']> {
-    const { scene: spec, repairs } = this.#plan(skippedIds)
+    const { spec, repairs } = this.#plan(skippedIds)
     return {
       name: spec.name,
       isNew: spec.kind === 'new',
@@ -103,7 +104,7 @@ export class SetupRunner implements MachineSetup {
   }
 
   add(skippedIds: readonly string[], connectionId: string): AcceptedAction {
-    const { scene: planned, repairs } = this.#plan(skippedIds)
+    const { spec: planned, repairs } = this.#plan(skippedIds)
     const spec = { ...planned, connection: planned.connection ?? { id: connectionId, added: false } }
     this.#assertMachinesAvailable(spec)
     // Stopping tasks is safe until the setup has finished, because the servers are not in use yet.
@@ -112,11 +113,7 @@ export class SetupRunner implements MachineSetup {
     const roots = new Map(
       this.#checks.checker.localChecks.map(({ machineId, facts }) => [machineId, facts?.root ?? 'sudo']),
     )
-    const steps = buildAddSteps(
-      this.#createRunState(spec, { gone: skippedIds, mayStopTasks }),
-      repairs,
-      roots,
-    )
+    const steps = buildAddSteps(this.#createRunState(spec, { skippedIds, mayStopTasks }), repairs, roots)
     const machines = spec.machines.map(({ name, address, role }) => ({ name, address, role }))
     const undo = { kind: 'swarm.removeMachines', setup: this.#state.id, machines } as const
     return {
@@ -136,7 +133,7 @@ export class SetupRunner implements MachineSetup {
     this.#start({ isUndoing: true })
     return {
       ...this.#toAcceptedAction(
-        buildRemoveSteps(this.#createRunState(spec, { gone: [], mayStopTasks: false })),
+        buildRemoveSteps(this.#createRunState(spec, { skippedIds: [], mayStopTasks: false })),
         'undone',
         spec,
       ),
@@ -145,12 +142,12 @@ export class SetupRunner implements MachineSetup {
     }
   }
 
-  #plan(skippedIds: readonly string[]): { readonly scene: RunSpec; readonly repairs: readonly Repair[] } {
+  #plan(skippedIds: readonly string[]): { readonly spec: RunSpec; readonly repairs: readonly Repair[] } {
     this.#state.assertNotRunning()
     const current = this.#checks.getSpecInput(skippedIds)
     const isPending = ({ id, machineId, chosen }: Repair): boolean =>
       chosen && !this.#checks.repaired.has(id) && !skippedIds.includes(machineId)
-    return { scene: buildRunSpec(current), repairs: current.repairs.filter(isPending) }
+    return { spec: buildRunSpec(current), repairs: current.repairs.filter(isPending) }
   }
 
   #startedMachines(): readonly MachineSpec[] {
@@ -182,7 +179,7 @@ export class SetupRunner implements MachineSetup {
   #start(patch: Partial<SetupDocument>): void {
     this.#checks.checker.stop()
     this.#state.isRunning = true
-    // Write `stopped` first, so that the state is correct if the process is killed.
+    // Store the result `stopped` in advance, so that it is correct if the process is killed during the run.
     this.#state.write({ ...patch, ended: 'stopped', operation: this.#operation('') })
     this.#state.notify()
   }
@@ -211,7 +208,10 @@ export class SetupRunner implements MachineSetup {
     this.#state.notify()
   }
 
-  /** Returns the ID of the connection that the action runs on. Throws `setup.running`. */
+  /**
+   * Stores the spec, saves a connection to the swarm if there is none, and returns the connection's ID.
+   * Throws `setup.running` if another setup is using one of the servers.
+   */
   async #saveSpec(spec: RunSpec): Promise<string> {
     this.#assertMachinesAvailable(spec)
     await this.#disconnecting
@@ -226,7 +226,7 @@ export class SetupRunner implements MachineSetup {
 
   #createRunState(
     before: RunSpec,
-    { gone: skippedIds, mayStopTasks }: { readonly gone: readonly string[]; readonly mayStopTasks: boolean },
+    { skippedIds, mayStopTasks }: { readonly skippedIds: readonly string[]; readonly mayStopTasks: boolean },
   ): RunState {
     let spec = before
     const updateSpec = (facts: Partial<RunSpec>): void => {
@@ -277,7 +277,8 @@ export class SetupRunner implements MachineSetup {
         const node = { nodeId, hostname: name, address, manager: role === 'manager' }
         await nodeLinks.remember(connection, node, this.#state.routeTo(id))
         if (this.#state.document.scene?.first === id) clusters.connect(connection)
-        // Test in the background, so that the connection status is known when the user opens the cluster.
+        // Test the connection to the node in the background, so that its status is already known when the user
+        // opens the cluster.
         void nodeLinks.test(connection, nodeId, AbortSignal.timeout(LINK_TEST_TIMEOUT_MS)).catch(() => {})
       },
       forget: async (nodeId) => void (await nodeLinks.clear(connectionId(), nodeId)),

@@ -1,4 +1,4 @@
-// Provides the operations that the wizard uses to read and edit one setup.
+// The methods that the setup wizard calls to read and edit one setup.
 import { AppError } from '../../../shared/errors.ts'
 import {
   machineEndpoint,
@@ -123,7 +123,10 @@ export class SetupSession {
     this.#checks.checker.stop()
   }
 
-  /** Throws `input.invalid` for an unknown server or hop. */
+  /**
+   * Accepts a password, passphrase or one-time code for a server. A null `machineId` applies the secret to the
+   * SSH account that the servers share. Throws `input.invalid` if the server or jump host does not exist.
+   */
   async provideSecret(machineId: string | null, hop: number, secret: string): Promise<void> {
     this.state.assertNotRunning()
     const { choices } = this.state.document
@@ -180,8 +183,8 @@ export class SetupSession {
 }
 
 /**
- * If there are no check results, this uses the values from the previous run. Check results are lost when
- * Swarmdeck restarts.
+ * Returns each server's hostname and advertise address. These come from the server checks, whose results
+ * are lost when Swarmdeck restarts. In that case, the values from the previous run are used.
  */
 function getNamesAndAddresses(input: RunSpecInput): Setup['places'] {
   const addresses = addressesOf(input)

@@ -1,4 +1,4 @@
-// The stored document of one setup, and whether the setup is running.
+// Reads and writes the stored document of one setup, and tracks whether the setup is running.
 import { AppError } from '../../../shared/errors.ts'
 import { machineEndpoint, type Setup, type SetupMachine } from '../../../shared/model/setup.ts'
 import { hasInstanceExited } from '../../core/store/processInstance.ts'
@@ -45,7 +45,7 @@ export class SetupState {
     return ended === 'stopped' && isInOtherProcess ? 'running' : (ended ?? 'draft')
   }
 
-  /** Throws `setup.running`. */
+  /** Throws `setup.running` if this process or another Swarmdeck process is running the setup. */
   assertNotRunning(): void {
     if (this.stateOf(this.document) !== 'running') return
     const { name } = this.document.choices
@@ -77,7 +77,10 @@ export class SetupState {
   }
 }
 
-/** Removes servers from a run. If one of them created the swarm, the next manager in the list will create a new swarm. */
+/**
+ * Removes servers from the setup's stored progress. If a removed server created the swarm, that swarm is
+ * abandoned, and the next run creates a new swarm on another manager.
+ */
 export function withoutMachines(
   isRemoved: (machineId: string) => boolean,
   { scene: spec, begun }: Pick<SetupDocument, 'scene' | 'begun'>,

@@ -19,14 +19,14 @@ export interface SetupTable {
   /** Throws `setup.notFound`. */
   change(id: string, patch: Partial<SetupDocument>): void
   remove(id: string): void
-  /** The endpoint that a setup or the user configured for this specific node, without secrets. */
+  /** Returns the endpoint that is configured specifically for this node, if any. It contains no secrets. */
   getNodeEndpoint(connectionId: string, nodeId: string): Endpoint | null
 }
 
 const row = z.object({ id: z.string(), document: z.string() })
 
 export function setupTable(database: DatabaseSync, log: Log): SetupTable {
-  /** Caches parsing, because a watched setup is read very often. */
+  /** Parsed documents by setup ID. The cache matters because an open wizard reads its setup very often. */
   const parsed = new Map<string, { readonly text: string; readonly document: SetupDocument | null }>()
   const parse = (input: unknown): SetupDocument | null => {
     const { id, document: text } = row.parse(input)

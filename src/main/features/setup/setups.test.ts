@@ -46,7 +46,7 @@ describe('a draft', () => {
     ])
   })
 
-  it('starts with the login and password of the cluster that it adds servers to', async () => {
+  it('starts with the SSH account and password of the cluster that it adds servers to', async () => {
     const { setups, clusters, store } = await start()
     const auth = { kind: 'password', password: 'correct horse' } as const
     const login = { user: 'ops', port: 2222, auth, jump: [] }
@@ -168,7 +168,7 @@ describe('a draft', () => {
     expect(setups.get(id).choices).toMatchObject({ name: 'New swarm', machines: [], plans: {}, accepted: [] })
   })
 
-  it('drops the plans and accepted findings of a removed server', async () => {
+  it('discards the role settings and accepted check results of a removed server', async () => {
     const { setups } = await start()
     const { id } = await setups.create(undefined)
     await setups.change(id, {

@@ -1,4 +1,4 @@
-// Creates, lists, watches and deletes the setups in the database.
+// Creates, lists, watches and deletes setups. A setup creates a swarm or adds servers to an existing swarm.
 import { AppError } from '../../../shared/errors.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
 import type { Setup, SetupSummary } from '../../../shared/model/setup.ts'
@@ -30,11 +30,11 @@ export class Setups {
       processId: createInstanceId(),
       busyEndpoints: (except) => this.#busyEndpoints(except),
     }
-    // Earlier releases kept the passwords of finished setups.
+    // Earlier releases did not delete a setup's passwords when it finished, so clean them up at startup.
     for (const document of deps.table.all()) deleteFinishedCredentials(deps, document)
   }
 
-  /** Finished setups are listed only while they store an unlock key. */
+  /** A finished setup is omitted, unless it still holds the swarm's unlock key. */
   list(): SetupSummary[] {
     return this.#deps.table
       .all()
@@ -47,7 +47,7 @@ export class Setups {
     const { clusters, table } = this.#deps
     const existing = connectionId === undefined ? null : clusters.connection(connectionId)
     if (existing !== null) assertWritable(existing)
-    // Start loading the cluster state, which provides the number of managers.
+    // Start loading the cluster state now, because the setup needs to know how many managers the swarm has.
     if (existing !== null) clusters.get(existing.id)
     const empty = emptyDocument(
       existing?.name ?? findUnusedName(clusters.all(), 'New swarm'),
@@ -59,7 +59,10 @@ export class Setups {
     return this.session(empty.id).setup
   }
 
-  /** Reuses the image of the last successful network test, because the nodes may have no access to Docker Hub. */
+  /**
+   * Defaults to the network test image from the cluster's last successful setup. The standard image comes
+   * from Docker Hub, which the nodes may be unable to reach.
+   */
   #withTestImageOf({ id }: Connection, document: SetupDocument): SetupDocument {
     const tested = this.#deps.table
       .all()
@@ -104,7 +107,7 @@ export class Setups {
     let seen = ''
     const subscribe = (listener: () => void): (() => void) => {
       const unsubscribe = session.state.onChange(listener)
-      // Another process may have changed the setup.
+      // Changes made by another process do not trigger `onChange`, so poll the database too.
       const stopPolling = startPeriodicJob({
         intervalMs: POLL_INTERVAL_MS,
         log: this.#deps.log,

@@ -10,14 +10,15 @@ export type ChoicesPatch = Partial<SetupChoices>
 
 export interface ValidationContext {
   readonly kind: 'new' | 'join'
-  /** Names of saved connections, except the one that this setup created or joins. */
+  /** The names of all saved connections, except the connection to this setup's swarm. */
   readonly takenNames: readonly string[]
   /** Server names by ID. These servers are already in the swarm and cannot be removed from the draft. */
   readonly joinedMachines: ReadonlyMap<string, string>
 }
 
 /**
- * If the patch removes a server, this also deletes the plan and the accepted findings for that server.
+ * Applies the patch and validates the result. If the patch removes a server, the server's entries in `plans`
+ * and `accepted` are removed too.
  * Throws `input.invalid` with a field path such as `choices.machines.2.way.host`.
  */
 export function applyChoicesPatch(
@@ -49,7 +50,7 @@ export function applyChoicesPatch(
   }
 }
 
-/** Extracts the ID from `machineId/about`. The ID itself may contain a slash. */
+/** Extracts the server ID from a key of the form `<server ID>/<check name>`. The ID may contain slashes. */
 const machineOf = (accepted: string): string => accepted.slice(0, accepted.lastIndexOf('/'))
 
 function checkName(name: string, taken: readonly string[]): void {

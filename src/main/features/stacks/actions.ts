@@ -44,7 +44,7 @@ export const stackActions = {
 
 /**
  * Previews a rollback by comparing the revision's files with the running stack.
- * Errors: `stack.revisionNotFound`, or any planning error.
+ * Throws `stack.revisionNotFound` if the revision does not exist. Planning errors are passed on.
  */
 async function restorePreview(
   engine: Engine,
@@ -53,13 +53,7 @@ async function restorePreview(
   tools: StackActionTools,
   signal: AbortSignal,
 ): Promise<Omit<ActionPreview, 'asOf'>> {
-  const { kept: targetRevision, held: pendingPlan } = await planRestore(
-    engine,
-    action,
-    tools,
-    await getState(),
-    signal,
-  )
+  const { targetRevision, pendingPlan } = await planRestore(engine, action, tools, await getState(), signal)
   const { number } = targetRevision.revision
   return {
     title: `Roll back to revision ${number} of ${action.stack}?`,

@@ -1,5 +1,5 @@
-// Deploys a single-host Compose file with the suggested adaptations. Its services must get their files and
-// stay on the node with their data.
+// Deploys a Compose file that was written for a single host, after adapting it for Swarm. Verifies that the
+// services still get their mounted files and run on the node that holds their data.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { hasLab, tryOn } from '../../../testing/lab/labMachines.ts'
 import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
@@ -61,7 +61,8 @@ describe.skipIf(!hasLab)('an adapted file, on the lab', () => {
       '{{.Node}}',
     )
     expect(new Set(nodes.trim().split('\n'))).toEqual(new Set(['node1']))
-    // The files now exist, so the next plan must not overwrite data that the service has written.
+    // The files were already copied to the node. A second deploy must not copy them again, because that
+    // would overwrite data that the service has written since.
     const again = await stacks.plan(request, lab.context)
     expect(again.items.filter(({ verb }) => verb !== 'leave')).toEqual([])
   })

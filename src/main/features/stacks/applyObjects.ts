@@ -1,4 +1,5 @@
-// Creates and removes the objects of a plan. Every request is safe to retry after a lost response.
+// Creates and removes Docker objects during a stack deploy. Each request is safe to retry if its response
+// is lost.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Json } from '../../core/compose/stackRequests.ts'
@@ -15,8 +16,8 @@ import { parseLiveObject } from './liveStack.ts'
 const createResponse = z.looseObject({ ID: z.string().nullish(), Id: z.string().nullish() })
 
 /**
- * Returns false if this stack already has the network.
- * Errors: `engine.conflict`, or any Docker error.
+ * Returns true if the network was created, and false if this stack already has it. Throws `engine.conflict`
+ * if a network outside the stack has the same name. Docker errors are passed on.
  */
 export async function createNetwork(
   engine: Engine,
@@ -37,7 +38,7 @@ export async function createNetwork(
       { method: 'GET', path, query: { scope: 'swarm' }, about },
       signal,
     ).catch((lookupError: unknown) => {
-      // The name belongs to a network that is local to this node.
+      // If no swarm network has the name, the conflict is with a local network on the manager.
       const isLocal = lookupError instanceof AppError && lookupError.code === 'engine.notFound'
       throw isLocal ? toSwarmError(error, about) : lookupError
     })
@@ -54,7 +55,8 @@ export async function createNetwork(
 
 /**
  * Creates a secret or config, or updates it if it exists, and returns its ID.
- * Errors: `engine.conflict` if the data differs, because it is immutable. `details.newName` suggests a new name.
+ * Throws `engine.conflict` if the existing object has different data, because Swarm cannot change the data.
+ * In that case, the error may suggest another name in `details.newName`.
  */
 export async function applyObject(
   engine: Engine,

@@ -1,4 +1,4 @@
-// Creates or updates one service of a plan. Safe to retry after a lost response.
+// Creates or updates one service during a stack deploy. The request is safe to retry if its response is lost.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { withObjectIds, type ObjectIds } from '../../core/compose/convert/fileObjects.ts'
@@ -24,7 +24,10 @@ import { parseLiveService, type LiveService } from './liveStack.ts'
 export interface ApplyServiceOptions {
   readonly wanted: DesiredService
   readonly ids: ObjectIds
-  /** The X-Registry-Auth header. If undefined, the service keeps its credentials unless its registry changes. */
+  /**
+   * The value of the X-Registry-Auth header. If it is undefined, the service keeps its stored credentials,
+   * unless the new image comes from a different registry.
+   */
   readonly registryAuth: string | undefined
   /** Fetches the current networks, because the deploy may have just created some. */
   readonly networks: () => Promise<NetworkNames>
@@ -42,7 +45,7 @@ const serviceResponse = z.looseObject({
 })
 const MAX_ATTEMPTS = 6
 
-/** Errors: `engine.conflict` if someone changed the service after the plan was created. */
+/** Throws `engine.conflict` if someone changed the service after the deploy was planned. */
 export function applyService(
   engine: Engine,
   options: ApplyServiceOptions,
@@ -116,7 +119,7 @@ async function update(
   }
 }
 
-/** Errors: `engine.conflict`, which lists the fields that changed after the plan was created. */
+/** Throws `engine.conflict` if the service changed after planning. The error lists the changed fields. */
 export function assertUnchanged(planned: LiveService, live: LiveService, networks: NetworkNames): void {
   const [before, current] = [canonicalizeSpec(planned.spec, networks), canonicalizeSpec(live.spec, networks)]
   if (stableStringify(before) === stableStringify(current)) return

@@ -1,10 +1,10 @@
-// A deploy keeps the current replica count of an autoscaled service, regardless of the file.
+// A deploy keeps an autoscaled service's current replica count and ignores the count in the Compose file.
 import type { PlanFinding } from '../../../shared/model/stack.ts'
 import { getPath, recordOf } from '../../../shared/util/json.ts'
 import type { StackRequests } from '../../core/compose/stackRequests.ts'
 import type { LiveService } from './liveStack.ts'
 
-/** Names or ids of services. */
+/** Each entry is a service name or a service ID. */
 export type AutoscaledServices = ReadonlySet<string>
 
 export const isAutoscaled = (

@@ -38,7 +38,7 @@ describe.skipIf(process.platform === 'win32')('comparing a branch with the deplo
   })
   afterEach(() => repository.remove())
 
-  it('finds a change behind a chain of links, and ignores other files and reverted changes', async () => {
+  it('finds a change behind a chain of symbolic links, and ignores other files and reverted changes', async () => {
     const { git } = await read()
     repository.commit('Darken blue', { 'blue/site.env': 'COLOR=navy' })
     repository.commit('Darken green', { 'green/site.env': 'COLOR=olive' })
@@ -57,7 +57,7 @@ describe.skipIf(process.platform === 'win32')('comparing a branch with the deplo
     expect(await waiting(git)).toEqual([subject])
   })
 
-  it('does not take one failed fetch of the deployed commit for a change', async () => {
+  it('does not report a change if fetching the deployed commit fails once', async () => {
     const { git } = await read()
     repository.commit('Darken green', { 'green/site.env': 'COLOR=olive' })
     const folder = join(repository.url, '.git')
@@ -70,7 +70,7 @@ PATH=\${PATH#*:} exec git "$@"`
     expect(existsSync(join(folder, 'failed'))).toBe(true)
   })
 
-  it('finds a forced push to an earlier commit and to a new history', async () => {
+  it('detects a force push to an earlier commit or to an unrelated history', async () => {
     repository.commit('Update', { 'stacks/shop/compose.yml': compose('web:2') })
     const { git } = await read()
     repository.git('reset', '-q', '--hard', 'HEAD~1')
@@ -95,7 +95,7 @@ PATH=\${PATH#*:} exec git "$@"`
   })
 })
 
-describe('the origin that a stack follows', () => {
+describe('the Git location that a stack tracks', () => {
   const revision = (commit: string, day?: number) => ({
     git: {
       url: '/srv/shop',

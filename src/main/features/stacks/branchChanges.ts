@@ -1,5 +1,5 @@
-// Compares a stack's deployed files with the head of its Git branch. Comparing file contents instead of history
-// also handles symbolic links and force pushes.
+// Compares a stack's deployed files with the head of its Git branch. It compares file contents instead of
+// commit history, so that it also detects force pushes and changes to the targets of symbolic links.
 import { createHash } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
 import type { RepositoryCommit } from '../../../shared/model/app.ts'
@@ -18,7 +18,7 @@ export interface BranchComparison {
 }
 
 export interface StackBranchStatus extends BranchComparison {
-  /** When the last deploy started, if it succeeded. */
+  /** The start time of the last deploy, or null if that deploy has not succeeded. */
   readonly deployedAt: string | null
   /** If the last deploy was a rollback to an older commit, this is its start time. Otherwise, it is null. */
   readonly rolledBackAt: string | null
@@ -27,19 +27,22 @@ export interface StackBranchStatus extends BranchComparison {
 }
 
 const MAX_CACHED_COMPARISONS = 500
-/** During a healthy rollout, a task can briefly wait for a port or for resources that the old task still holds. */
+/**
+ * A task must stay unscheduled for this long before the deploy counts as stuck. Even in a healthy rollout, a
+ * new task can briefly wait for the old task to release a port or resources.
+ */
 const UNSCHEDULED_GRACE_MS = 30_000
 
 export class BranchChanges {
   readonly #git: GitDeps
-  /** Keyed by deployed commit. Avoids cloning the repository unless the branch has new commits. */
+  /** The last comparison for each deployed commit. It avoids cloning again until the branch head changes. */
   readonly #cache = new Map<string, BranchComparison & { readonly deployedDigest: string | null }>()
 
   constructor(git: GitDeps) {
     this.#git = git
   }
 
-  /** Errors: `git.*`. */
+  /** Throws a `git.*` error if the repository cannot be read. */
   async compare(deployed: GitOrigin, signal: AbortSignal): Promise<BranchComparison> {
     const head = await getLatestCommit(deployed, this.#git, signal)
     if (head === deployed.commit) return { head, commits: [] }
@@ -66,9 +69,9 @@ export class BranchChanges {
   }
 
   /**
-   * Checks the branch for changes to deploy. After a rollback, it compares the branch with the commit that
-   * the rollback reverted. This prevents that commit from being redeployed automatically.
-   * @param history newest first
+   * Checks the branch for changes to deploy. If the user rolled back from commit B to commit A, the branch is
+   * still compared with B. Otherwise, B would look new and would be redeployed automatically.
+   * @param history the stack's revisions, newest first
    */
   async news(
     history: readonly StoredRevision[],
@@ -88,7 +91,7 @@ export class BranchChanges {
     }
   }
 
-  /** Lists the commits that changed the stack's files, for display. Falls back to the head commit. */
+  /** Lists the commits that changed the stack's files. If none can be identified, returns the head commit. */
   async #listCommits(
     deployed: GitOrigin,
     current: RepositoryStack | null,
@@ -110,7 +113,10 @@ function digestFiles(stack: RepositoryStack | null): string | null {
     .digest('hex')
 }
 
-/** True if an updated service cannot start its tasks. Always false while a job, such as a migration, runs. */
+/**
+ * Returns true if the deploy is in progress and one of its services cannot start tasks. Returns false while
+ * a job is running, because the other services may be waiting for that job (a migration, for example).
+ */
 export function isDeployStuck(
   { revision, document }: StoredRevision,
   { services, tasks }: Pick<ClusterState, 'services' | 'tasks'>,

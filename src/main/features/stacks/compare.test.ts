@@ -1,5 +1,5 @@
-// Tests how a deploy plan compares a service with its live spec. It covers the changed fields, their
-// display and task restarts.
+// Tests how a deploy plan compares a service with its current spec in Docker: which fields count as changed,
+// how the changes are displayed, and whether tasks restart.
 import { describe, expect, it } from 'vitest'
 import type { Json } from '../../core/compose/stackRequests.ts'
 import { canonicalizeSpec } from '../services/canonicalizeSpec.ts'

@@ -1,4 +1,5 @@
-// Compares the specs that two revisions produce, field by field, regardless of how their files are written.
+// Compares two revisions of a stack by the Docker specs that their files produce, so that differences in YAML
+// formatting are ignored.
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import type { PlanItem, StackSource } from '../../../shared/model/stack.ts'
 import { loadStack } from '../../core/compose/loadStack.ts'
@@ -18,7 +19,7 @@ import { findDesiredVolumes } from './desiredVolumes.ts'
 const apiVersion = '1.51'
 const noNames: ReadonlyMap<string, string> = new Map()
 
-/** Returns null if the files no longer load. */
+/** Converts Compose files to Docker API requests. Returns null if the files are invalid. */
 export function loadStackRequests(source: StackSource, stack: string): StackRequests | null {
   const { file } = loadStack(source)
   return file === null ? null : stackRequests(file, stack, apiVersion)

@@ -89,7 +89,7 @@ it.each([
   expect(await liveFile()).not.toBe(before)
 })
 
-it('deploys images that only the nodes have, and says how to deploy new tags of them', async () => {
+it('deploys images that exist only on the nodes, and explains how to deploy a new tag', async () => {
   await deployFirst({ 'shop/compose.yml': compose('web:1-missing') })
   repository.commit('Rename', { 'shop/compose.yml': compose('web:1-missing', '    hostname: renamed\n') })
   await runRule()
@@ -144,7 +144,7 @@ const withLocalEdit = (source: StackSource): StackSource => ({
   ),
 })
 
-it('holds back rewritten history if edits made in Swarmdeck would be lost', async () => {
+it('does not deploy rewritten history if edits made in Swarmdeck would be lost', async () => {
   await deployFirst({ 'shop/compose.yml': compose('web:1') }, withLocalEdit)
   repository.squash('Squash')
   await expect(runRule()).rejects.toMatchObject({ details: { reason: 'editsUnknown' } })
@@ -192,7 +192,7 @@ it('does not bring back a stack that was removed', async () => {
   await expect(runRule()).rejects.toMatchObject({ code: 'engine.notFound' })
 })
 
-it('refuses credentials in a new address', () => {
+it('rejects a new repository URL that contains credentials', () => {
   const from = { url: 'https://mia:token@127.0.0.1/shop.git' }
   expect(action.safeParse({ kind: 'stack.deployNewest', stack, from }).success).toBe(false)
 })

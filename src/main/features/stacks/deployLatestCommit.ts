@@ -14,7 +14,8 @@ import type { StackActionTools } from './stackActionTools.ts'
 type DeployNewestAction = ActionOf<'stack.deployNewest'>
 
 /**
- * Throws planning and deploy errors, or `stack.blocked` if the plan removes a service or needs manual review.
+ * Throws `stack.blocked` if the deploy would remove a service or needs manual review. Errors from planning
+ * and deploying are passed on.
  */
 export async function deployNewest(
   engine: Engine,
@@ -39,7 +40,7 @@ export async function deployNewest(
     throw deployBlockedError(
       stack,
       'editsUnknown',
-      `its files were edited in Swarmdeck, and the repository no longer has the deployed commit, which is needed to merge the edits.`,
+      `its files were edited in Swarmdeck. The edits cannot be merged, because the repository no longer has the deployed commit.`,
     )
   // Cloning can take minutes, so the cluster state is read again.
   const state = await tools.clusterState(signal)
@@ -49,8 +50,8 @@ export async function deployNewest(
     signal,
   )
   try {
-    // Do not recreate a stack that was removed. Detect this from the plan, which is more recent than the
-    // cached cluster state.
+    // If the plan would create every service, the stack was removed and must not be recreated. The plan is
+    // used for this check because it is more up to date than the cached cluster state.
     if (pending.plan.items.every(({ kind, verb }) => kind !== 'service' || verb === 'create'))
       throw stackRemovedError(stack)
     if (stacks.revisions.list(swarmId, stack)[0]?.revision.id !== last.revision.id)
@@ -93,7 +94,7 @@ const describeRevertedDrift = ({ items }: StackPlan): string[] =>
     return descriptions.length === 0 ? [] : [`Reverted manual changes to ${name}: ${descriptions.join('; ')}`]
   })
 
-/** Does not read the repository, because previews refresh every few seconds. */
+/** The preview is generic. It refreshes every few seconds, which is too often to clone the repository. */
 export async function deployNewestPreview(
   { stack, from }: DeployNewestAction,
   tools: StackActionTools,

@@ -1,4 +1,4 @@
-// Summarizes a plan for the confirmation dialog.
+// Summarizes a deploy plan for the confirmation dialog.
 import type { ActionPreview, Consequence } from '../../../shared/model/operation.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { StackPlan } from '../../../shared/model/stack.ts'
@@ -7,7 +7,7 @@ import type { ClusterState } from '../../core/state/clusterState.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
 import type { StackActionTools } from './stackActionTools.ts'
 
-/** Errors: `stack.planGone`. */
+/** Throws `stack.planGone` if the plan has expired or was already deployed. */
 export async function deployPreview(
   _engine: Engine,
   _getState: () => Promise<ClusterState>,
@@ -19,7 +19,7 @@ export async function deployPreview(
   const isRemoving = plan.items.some(({ verb }) => verb === 'remove')
   return {
     title: `Deploy ${plan.stack}?`,
-    intro: 'Applies the plan in order, and waits for each service to reach its desired state.',
+    intro: 'Applies the planned changes and waits for each service to reach its desired state.',
     consequences: planConsequences(plan),
     dataRisks: plan.dataRisks,
     commands: plan.commands,
@@ -30,7 +30,7 @@ export async function deployPreview(
   }
 }
 
-/** One line for each kind of change, listing the affected objects. */
+/** Returns one summary line for each kind of change, followed by the plan's warnings and errors. */
 export function planConsequences({ items, findings }: StackPlan): Consequence[] {
   const namesFor = (verb: string, restarts?: boolean): string[] =>
     items

@@ -14,7 +14,10 @@ import type { StackActionTools } from './stackActionTools.ts'
 
 export type DeployAction = ActionOf<'stack.deploy'>
 
-/** Errors: `stack.planGone`, `stack.blocked`, or `engine.conflict` if the stack changed after it was planned. */
+/**
+ * Throws `stack.planGone` if the plan has expired, `stack.blocked` if the plan has errors, and
+ * `engine.conflict` if the stack changed after it was planned.
+ */
 export async function deployStack(
   engine: Engine,
   action: DeployAction,
@@ -43,14 +46,16 @@ export async function deployPlan(
   tools.stacks.plans.drop(plan.id)
   const byName = (objects: LiveSwarm['secrets']): Record<string, string> =>
     Object.fromEntries(objects.map(({ name, id }) => [name, id]))
-  const known = { secrets: byName(live.secrets), configs: byName(live.configs) }
+  const existingIds = { secrets: byName(live.secrets), configs: byName(live.configs) }
   const { undo, settle, ...callbacks } = await recordDeploy(pending, tools, live)
   return {
     target: { kind: 'stack', id: null, name: plan.stack },
     follow: {
       kind: 'steps',
       run: (steps, stop) =>
-        settle(withSiteGuard(runDeploySteps(pending, known, tools, steps, stop, callbacks), siteGuard, stop)),
+        settle(
+          withSiteGuard(runDeploySteps(pending, existingIds, tools, steps, stop, callbacks), siteGuard, stop),
+        ),
     },
     warnings: plan.findings.flatMap(({ severity, message }) => (severity === 'warning' ? [message] : [])),
     undo,

@@ -65,7 +65,7 @@ afterEach(async () => {
   for (const each of open.splice(0)) await each.close()
 })
 
-/** @param replicas the replica count of each listed service. These services never get any tasks. */
+/** @param replicas the replica count that the fake Docker API reports. It never starts any tasks. */
 async function deploy(
   services: readonly DesiredService[],
   handlePost: (request: FakeRequest) => FakeResponse | Promise<FakeResponse>,
@@ -90,7 +90,9 @@ async function deploy(
   const updates: StepStatus[] = []
   const ids = { secrets: {}, configs: {} }
   const recordedLogins: Array<readonly [string, string]> = []
-  const callbacks = { onLogin: (id: string, login: string) => void recordedLogins.push([id, login]) }
+  const callbacks = {
+    onCredentialsChange: (id: string, login: string) => void recordedLogins.push([id, login]),
+  }
   let error: unknown = null
   try {
     const nodeHost = async () => expect.fail('unexpected node request')
@@ -173,7 +175,7 @@ it('stops waiting for tasks after an error', async () => {
   ])
 })
 
-it('sends stored credentials unless the service keeps its own', async () => {
+it('sends saved registry credentials, unless the service should keep its current credentials', async () => {
   const { fake, logins } = await deploy(
     [{ ...wanted('web', null, 80), keepsLogin: true }, wanted('mail', null, 81)],
     () => ({ body: {} }),
@@ -184,7 +186,7 @@ it('sends stored credentials unless the service keeps its own', async () => {
   }
   expect(sent('web')).toEqual([undefined, 'spec'])
   expect(sent('mail')).toEqual(['known here', null])
-  // Later plans use the recorded credentials to detect a change.
+  // The deploy records the credentials that it sent, so that the next plan can tell if they have changed.
   expect(logins).toEqual([['id-mail', 'known here']])
 })
 
@@ -222,7 +224,7 @@ it('recreates a network that was just removed but is still listed', async () => 
   expect(sent).toEqual(['/networks/create', '/services/create'])
 })
 
-it('a failed job fails the deploy with its exit code, and shows while another service is stuck', async () => {
+it('reports a failed job while another service is stuck, and fails the deploy with the job’s exit code', async () => {
   const job = {
     ...raw('job', null),
     Spec: {

@@ -1,6 +1,5 @@
-// Deploys in the same order as the Docker CLI: networks, secrets and configs, services, then pruning.
-// Independent steps run in parallel. Each service is deployed without waiting for the previous one to
-// converge.
+// Deploys a stack in phases: networks, then secrets and configs, then services. Services that are no longer
+// in the Compose file are normally removed last. The steps within a phase run in parallel.
 import { AppError } from '../../../shared/errors.ts'
 import type { StepStatus, StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
@@ -31,7 +30,7 @@ import { groupInPortOrder, retryUntilPortFree, findPortOwners } from './portHand
 import type { DeployRecorder } from './recordDeploy.ts'
 
 /**
- * Sends no more requests after the first error, and reports which steps were applied.
+ * Runs the deploy. After the first error, it sends no more requests and reports which changes were applied.
  * @param existingIds IDs of the swarm's secrets and configs, by name
  * @param callbacks called for each secret or config that Docker accepts, and when a service's registry
  * credentials change
@@ -42,7 +41,7 @@ export function runDeploySteps(
   { logins, nodeHost }: Pick<ActionTools, 'logins' | 'nodeHost'>,
   tools: StepTools,
   signal: AbortSignal,
-  callbacks: Partial<Pick<DeployRecorder, 'onObject' | 'onLogin'>> = {},
+  callbacks: Partial<Pick<DeployRecorder, 'onObject' | 'onCredentialsChange'>> = {},
 ): AsyncGenerator<StepStatus> {
   const { plan, networks, removed, fills = [] } = pendingPlan
   const services = pendingPlan.services.filter(({ changes }) => changes)
@@ -63,7 +62,10 @@ export function runDeploySteps(
       await createNetwork(engine, network, plan.stack, requestSignal)
       return ''
     })
-  /** Just after a stack is removed, Docker still lists its network, but new services cannot join it. */
+  /**
+   * Docker keeps listing a removed stack's network for a moment, so the plan may wrongly assume that the
+   * network exists. This step recreates the network if it is gone.
+   */
   const checkNetworkStep = (network: PendingPlan['networks'][number]): Step =>
     requests.step(`Check network ${network.name}`, async (engine, requestSignal) =>
       (await createNetwork(engine, network, plan.stack, requestSignal))
@@ -109,7 +111,7 @@ export function runDeploySteps(
         const { id, warnings } = sent.value
         // If no credentials are sent, the service keeps its stored credentials unless the registry changed.
         const keepsCurrentCredentials = live !== null && getCredentialSource(live, imageOf(spec)) === 'spec'
-        if (login !== null || !keepsCurrentCredentials) callbacks.onLogin?.(id, login ?? '')
+        if (login !== null || !keepsCurrentCredentials) callbacks.onCredentialsChange?.(id, login ?? '')
         const log = warnings.map((warning) => `${name}: ${warning}`)
         yield { detail: 'Accepted by Docker', isAccepted: true, log }
         const result = yield* watch(
@@ -120,8 +122,8 @@ export function runDeploySteps(
         if (result === null) return stoppedAfterAccept
         const { state, detail } = result
         results.set(name, result)
-        // A rollback also restores the previous credentials.
-        if (state === 'rolledBack') callbacks.onLogin?.(id, '')
+        // Docker's rollback restored the previous registry credentials, so clear the record of the new ones.
+        if (state === 'rolledBack') callbacks.onCredentialsChange?.(id, '')
         return { state: state === 'converged' ? 'done' : 'failed', detail }
       },
     }
@@ -193,15 +195,18 @@ class TrackedRequest {
     this.title = title
   }
 
-  /** Sends the request, retrying after a reconnect. Returns null if the deploy is stopped before a response arrives. */
+  /**
+   * Sends the request, and resends it if the connection drops and recovers. Returns null if the deploy is
+   * stopped before a response arrives.
+   */
   async *send<T>(
     tools: StepTools,
     stop: AbortSignal,
-    verb: (engine: Engine, requestSignal: AbortSignal) => Promise<T>,
+    sendRequest: (engine: Engine, requestSignal: AbortSignal) => Promise<T>,
   ): AsyncGenerator<StepProgress, { readonly value: T } | null> {
     try {
       this.status = 'refused'
-      const sent = yield* retryRequest(tools, stop, verb, CONNECTION_TIMEOUT_MS)
+      const sent = yield* retryRequest(tools, stop, sendRequest, CONNECTION_TIMEOUT_MS)
       this.status = sent === null ? 'unknown' : 'accepted'
       return sent
     } catch (error) {
@@ -223,15 +228,15 @@ class RequestLog {
 
   /**
    * Creates a step with a single request.
-   * @param verb returns the step's detail text, which may be empty
+   * @param sendRequest sends the request and returns the step's result message, which may be empty
    */
-  step(title: string, verb: (engine: Engine, requestSignal: AbortSignal) => Promise<string>): Step {
+  step(title: string, sendRequest: (engine: Engine, requestSignal: AbortSignal) => Promise<string>): Step {
     const request = this.add(title)
     return {
       title,
       halts: true,
       async *run(tools, stop) {
-        const sent = yield* request.send(tools, stop, verb)
+        const sent = yield* request.send(tools, stop, sendRequest)
         return sent === null ? stoppedBeforeResponse : { state: 'done', detail: sent.value }
       },
     }

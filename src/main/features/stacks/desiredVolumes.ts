@@ -8,7 +8,7 @@ type Options = Readonly<Record<string, string>>
 
 export interface DesiredVolume {
   readonly name: string
-  /** The services that mount it. */
+  /** The names of the services that mount the volume. */
   readonly services: readonly string[]
   /**
    * The requested driver options, with passwords masked. The `driver` key holds the driver name. Null for an
@@ -16,8 +16,8 @@ export interface DesiredVolume {
    */
   readonly asked: Options | null
   /**
-   * A fingerprint of the passwords in the driver options. It allows comparing them, because `asked` has only
-   * masked values.
+   * A fingerprint of the passwords in the driver options. The options themselves are masked, so the
+   * fingerprint is the only way to detect a changed password.
    */
   readonly passwordMark: string
 }
@@ -47,7 +47,7 @@ export function findDesiredVolumes(services: readonly NamedSpec[]): DesiredVolum
   return [...found.values()]
 }
 
-/** A volume that the stack creates has the stack's label. An external volume has no options. */
+/** Returns null options for an external volume, whose mount has neither a driver config nor a stack label. */
 function getCreateOptions(mount: unknown): Pick<DesiredVolume, 'asked' | 'passwordMark'> {
   const config = getPath(mount, 'VolumeOptions', 'DriverConfig')
   const labels = recordOf(getPath(mount, 'VolumeOptions', 'Labels'))
@@ -61,7 +61,7 @@ function getCreateOptions(mount: unknown): Pick<DesiredVolume, 'asked' | 'passwo
   }
 }
 
-/** Treats the driver as one more option, so that it is compared in the same way. */
+/** Masks passwords and adds the driver name as an option, so that one comparison covers both. */
 export const optionsWithDriver = (driver: string, options: Options): Record<string, string> => ({
   driver: driver === '' ? 'local' : driver,
   ...maskOptions(options),

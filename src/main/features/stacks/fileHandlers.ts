@@ -32,8 +32,8 @@ export function stackFileHandlers(
 }
 
 /**
- * Replaces each value that may be secret with `${NAME}`, to hide it from the renderer. Values that came
- * from the renderer are unchanged.
+ * Hides possible secrets from the renderer by replacing each such value with `${NAME}`. Values that the
+ * renderer sent are left unchanged, because it already knows them.
  */
 const redactEnv = (all: StackSource['env'], sent: StackSource['env']): StackSource['env'] =>
   Object.fromEntries(

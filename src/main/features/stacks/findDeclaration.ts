@@ -1,4 +1,5 @@
-// Finds where a network, volume, secret or config is declared, so that a finding can link to that line.
+// Finds the line of a Compose file that declares a network, volume, secret or config, so that a warning or
+// error can link to that line.
 import type { ComposeLocation, PlanFinding, StackSource } from '../../../shared/model/stack.ts'
 import type { ComposeFile } from '../../core/compose/composeFile.ts'
 import { engineName } from '../../core/compose/convert/convertContext.ts'
@@ -17,7 +18,10 @@ export const findComposeKey = (
 ): string | undefined =>
   Object.entries(file[sections[kind]]).find(([key, each]) => engineName(stack, key, each) === name)?.[0]
 
-/** Returns null for other kinds of object, and for declarations that share a line (flow style). */
+/**
+ * Returns null if the object is not a network, volume, secret or config, or if it is declared in YAML flow
+ * style (`{ a: …, b: … }`).
+ */
 export function findDeclaration(
   file: ComposeFile,
   source: StackSource,

@@ -1,4 +1,4 @@
-// Runs plans through the whole app against the demo cluster.
+// These tests start the whole app and plan deploys against the demo cluster.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { StackPlan } from '../../../shared/model/stack.ts'
 import { testApp, type TestApp } from '../../../testing/appFixture.ts'
@@ -30,7 +30,7 @@ describe('a database volume', () => {
   const file = (target: string): string =>
     `services: { db: { image: 'postgres:15', volumes: ['db:${target}'] } }\nvolumes: { db: {} }`
 
-  it('is a warning that names the right path if it is mounted above the data folder', async () => {
+  it('causes a warning with the correct path if it is mounted on a parent of the data folder', async () => {
     expect((await plan(file('/var/lib/postgresql'))).findings).toContainEqual(
       expect.objectContaining({
         code: 'plan.databaseMount',

@@ -31,8 +31,8 @@ export function findHiddenDatabaseMounts(
 
 /**
  * Finds CIFS passwords with an unescaped comma, which the kernel treats as the end of the password.
- * @returns the findings and a copy of the requests. The copy escapes those commas, so that masking covers
- * the whole password.
+ * @returns the problems found, and a copy of the requests. If a password comes from a variable, its commas
+ * are escaped in the copy. Otherwise, masking would stop at the comma and reveal the rest of the password.
  */
 export function checkSharePasswords(
   requests: StackRequests,
@@ -49,7 +49,8 @@ export function checkSharePasswords(
     const volume = textOf(getPath(mount, 'Source'))
     const finding = { code: 'plan.passwordComma', item: volume, kind: 'volume', place: null } as const
     if (variable === undefined) {
-      // The text after the comma may be a valid option that Swarmdeck does not know.
+      // This is only a warning, because the text after the comma may be a mount option that Swarmdeck does
+      // not recognize.
       findings.set(volume, {
         ...finding,
         severity: 'warning',

@@ -9,17 +9,17 @@ import type { PortHolder, NodeInspection } from './inspectNodes.ts'
 
 export interface PortCheckContext {
   readonly wanted: ReadonlyArray<{ readonly name: string; readonly spec: Json }>
-  /** The stack's current services. Their containers release their ports during the deploy. */
+  /** The stack's current services. Their ports are not conflicts, because the deploy replaces their tasks. */
   readonly own: ReadonlySet<string>
   readonly nodes: readonly SwarmNode[]
   readonly holders: NodeInspection['holders']
 }
 
-/** Returns one finding per port and owner, which lists all affected nodes. */
+/** Returns one warning per port and conflicting service or container, listing the affected nodes. */
 export function findPortsInUse({ wanted, own, nodes, holders }: PortCheckContext): PlanFinding[] {
   return wanted.flatMap(({ name, spec }) =>
     publishedPorts(name, spec).flatMap((port) => {
-      // Every node is part of the routing mesh, even if it runs no task of the service.
+      // The routing mesh opens an ingress port on every node, even on nodes that run no task of the service.
       const candidates = port.host ? findEligibleNodes(name, spec, nodes) : nodes
       const conflicts = candidates.flatMap(({ id, hostname }) =>
         (holders.get(id) ?? [])

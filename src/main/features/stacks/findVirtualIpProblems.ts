@@ -1,5 +1,5 @@
-// A service's name resolves to a virtual IP. A node needs the ip_vs kernel module to forward traffic for
-// that IP.
+// Warns about services that would be unreachable by name. A service name resolves to a virtual IP, and a
+// node can forward traffic to that IP only if it has the ip_vs kernel module.
 import type { PlanFinding } from '../../../shared/model/stack.ts'
 import { getPath, listOf, textOf } from '../../../shared/util/json.ts'
 import { formatList } from '../../core/actions/consequence.ts'

@@ -1,4 +1,4 @@
-// Problems that a plan finds before anything is deployed.
+// Tests the warnings and errors that a deploy plan reports before anything is deployed.
 import { describe, expect, it } from 'vitest'
 import { sampleNode } from '../../../testing/shared/samples.ts'
 import type { StackRequests } from '../../core/compose/stackRequests.ts'
@@ -325,7 +325,7 @@ describe('secrets and configs', () => {
     spec: { ...body, Data: data },
   })
 
-  const facts = { given: () => true, isSame: () => null, keyOf: () => 'x' }
+  const facts = { hasValue: () => true, isSame: () => null, keyOf: () => 'x' }
 
   it('need a new name if their content is known to have changed', () => {
     const same = planObjects('config', requested, { ...swarm, configs: [existing('aGk=')] }, facts)
@@ -393,7 +393,7 @@ describe('secrets and configs', () => {
 
   it('keep the live value if none was stored, and are an error if they no longer exist', () => {
     const live = { ...swarm, secrets: [existing(null)] }
-    const gone = { ...facts, given: () => false }
+    const gone = { ...facts, hasValue: () => false }
     expect(planObjects('secret', requested, live, gone)).toMatchObject({
       findings: [],
       wanted: [{ verb: 'leave' }],
@@ -483,7 +483,7 @@ describe('a planned service', () => {
     const service = wanted('web', { ContainerSpec: { Healthcheck: check } })
     const [old, current] = ['20.10.24', '28.5.1'].map((engineVersion) => sampleNode({ engineVersion }))
     expect(findIgnoredStartIntervals([service], [old ?? expect.fail()])[0]?.message).toMatch(
-      /runs Docker 20\.10\.24, .* for the first time after 5m/,
+      /runs Docker 20\.10\.24, .* first health check, after 5m/,
     )
     expect(findIgnoredStartIntervals([service], [current ?? expect.fail()])).toEqual([])
   })

@@ -1,4 +1,4 @@
-// Automatic deploys of new commits on a real swarm. The rule's trigger polls the branch once a minute.
+// Tests automatic deploys of new commits on a real swarm. The automation rule polls the branch once a minute.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { AutomationRun } from '../../../shared/model/automation.ts'
 import { hasLab } from '../../../testing/lab/labMachines.ts'
@@ -73,7 +73,7 @@ describe.skipIf(!hasLab)('a followed branch', () => {
     repository.remove()
   }, 120_000)
 
-  it('holds back a commit with an unset variable, and raises an alert', async () => {
+  it('does not deploy a commit with an unset variable, and raises an alert', async () => {
     await waitForRun({ commit: push('Rotate', compose('${NEW_PW}')), outcome: 'failed' })
     expect(environment()).toBe('[DB_PASSWORD=first]')
     await eventually(
@@ -82,7 +82,7 @@ describe.skipIf(!hasLab)('a followed branch', () => {
     )
   }, 300_000)
 
-  it('lets a fix overtake a stuck deploy, and does not run the finished job again', async () => {
+  it('replaces a stuck deploy with a newer commit, and does not rerun the finished job', async () => {
     const jobs = jobRuns()
     const stuck = push('Move', compose('second', 'nowhere'))
     await eventually(() => expect(environment()).toContain('second'), CHECK_TIMEOUT_MS)
@@ -92,7 +92,7 @@ describe.skipIf(!hasLab)('a followed branch', () => {
     expect(jobRuns()).toEqual(jobs)
   }, 500_000)
 
-  it('keeps a rollback until a forced push changes the files', async () => {
+  it('stays on a rolled-back revision until a force push changes the files', async () => {
     const { app, connectionId, context } = lab
     const first = (await app.handlers.stacks.revisions({ connectionId, stack: STACK }, context)).at(-1)
     await lab.runToEnd({ kind: 'stack.restore', stack: STACK, revision: first?.id ?? '' })

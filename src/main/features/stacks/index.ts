@@ -1,4 +1,4 @@
-// Stacks: their files, plans and revisions.
+// Sets up the stacks feature, which imports Compose files, plans and runs deploys, and stores revisions.
 import type { ActionTools } from '../../core/actions/tools.ts'
 import type { Core } from '../../core/core.ts'
 import { pinStore, type ShareProfiles } from '../storage/index.ts'
@@ -78,8 +78,8 @@ export function createStacksFeature(
   return {
     git,
     /**
-     * Checks the stack's Git branch for changes. Returns null if the stack was removed. Also returns null if
-     * it was redeployed during the check.
+     * Checks the stack's Git branch for changes. Returns null if the stack was removed, or if the stack was
+     * redeployed during the check.
      */
     news: async (
       connectionId: string,

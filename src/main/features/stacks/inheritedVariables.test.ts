@@ -24,7 +24,7 @@ const source = (env: StackSource['env'] = {}): StackSource => ({
   variablesOf: 'r3',
 })
 
-/** Runs the same steps as planning. */
+/** Adds inherited variables and checks for lost values, in the same way as `planSource`. */
 function resolveSource(input: StackSource, stores: RevisionStores): StackSource {
   const resolved = withInheritedVariables(input, stores)
   const { file, check } = loadStack(resolved.source)

@@ -1,5 +1,5 @@
-// Stack files opened from a revision inherit that revision's variables. The values stay in the main process,
-// and apply unless the renderer overrides them.
+// When the user opens the files of an earlier revision, the files inherit that revision's variables. The
+// values may be secret, so they stay in the main process. A value sent by the renderer takes precedence.
 import { AppError } from '../../../shared/errors.ts'
 import type { StackCheck, StackSource } from '../../../shared/model/stack.ts'
 import { dotEnvOf } from '../../core/compose/load/loadFiles.ts'
@@ -17,7 +17,10 @@ export interface SourceWithInheritedVariables {
   readonly lost: LostVariables | null
 }
 
-/** `revision` is null if the revision itself was deleted, so even the variable names are unknown. */
+/**
+ * Variables whose saved values are no longer available. If the whole revision was deleted, `revision` is null
+ * and the variable names are unknown too.
+ */
 export type LostVariables =
   { readonly revision: number; readonly names: readonly string[] } | { readonly revision: null }
 
@@ -50,10 +53,9 @@ export function withInheritedVariables(
 }
 
 /**
- * Call this before planning, so that a default never silently replaces a variable whose saved value is
- * lost.
- * Throws `compose.invalid` if the files use such a variable. If the revision was deleted, every unset
- * variable counts as lost.
+ * Throws `compose.invalid` if the files use a variable whose saved value is lost. Without this check, the
+ * deploy would silently use the variable's default. If the revision was deleted, every unset variable counts
+ * as lost.
  */
 export function assertNoLostVariables(
   lost: LostVariables,

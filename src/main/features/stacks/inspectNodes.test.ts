@@ -50,7 +50,7 @@ it('lists containers once per node for both volumes and ports', async () => {
   expect(holders.get('node1')).toEqual([{ container: 'nginx', service: null, port: '80/tcp' }])
 })
 
-it('uses a short timeout for ports only, and sends nothing for an empty query', async () => {
+it('uses a short timeout if only ports are checked, and sends no requests for an empty query', async () => {
   const { volumes, holders, took, asked } = await inspect([], ['80/tcp'], 'node2')
   expect(asked).toEqual(['/containers/json'])
   expect([volumes.size, holders.size]).toEqual([0, 1])

@@ -9,7 +9,7 @@ import { optionsWithDriver } from './desiredVolumes.ts'
 
 /** Total timeout for inspecting all nodes. */
 const TIMEOUT_MS = 4000
-/** Port checks only produce warnings, which are not worth a long wait. */
+/** A shorter timeout applies if only ports are checked, because a port conflict is just a warning. */
 const PORTS_ONLY_TIMEOUT_MS = 1000
 const CONCURRENCY = 8
 
@@ -24,20 +24,20 @@ export interface PortHolder {
 
 export interface NodeInspection {
   readonly volumes: VolumesByNode
-  /** By node ID. */
+  /** The containers that use the requested ports, by node ID. */
   readonly holders: ReadonlyMap<string, readonly PortHolder[]>
 }
 
 export interface NodeQuery {
   /** Volume names to look for, in addition to the volumes that the stack created. */
   readonly volumes: ReadonlySet<string>
-  /** For example, `80/tcp`. */
+  /** The published ports to look for, such as `80/tcp`. */
   readonly ports: ReadonlySet<string>
   /** The nodes to inspect. Defaults to all nodes. */
   readonly nodeIds?: readonly string[] | undefined
 }
 
-/** Lists the containers on every ready node. Also lists volumes if the stack uses any. Never throws. */
+/** Never throws. Nodes that are not ready, return an error or time out are left out of the result. */
 export async function inspectNodes(
   state: ClusterState,
   stack: string,
@@ -80,7 +80,7 @@ export async function inspectNodes(
     inspection,
     new Promise((resolve) => deadline.addEventListener('abort', resolve, { once: true })),
   ])
-  // Return copies, so that late responses cannot change the plan.
+  // Return copies of the maps, because a node that responds after the timeout still writes to the originals.
   return { volumes: new Map(volumes), holders: new Map(holders) }
 }
 
@@ -88,7 +88,7 @@ const holdersOf = (containers: readonly EngineContainer[], ports: ReadonlySet<st
   containers
     .filter(({ running }) => running)
     .flatMap(({ name, service, ports: published }) =>
-      // Docker lists IPv4 and IPv6 bindings separately.
+      // Remove duplicates, because Docker lists a port's IPv4 and IPv6 bindings separately.
       [...new Set(published)]
         .filter((port) => ports.has(port))
         .map((port) => ({ container: name, service, port })),

@@ -49,7 +49,7 @@ const summarize = (history: Parameters<typeof findLiveRevisions>[0], now: LiveSw
 }
 const first = deploy(1, { web: 'web:1', api: 'api:1' })
 
-it('treats a detached deploy as live, not as drift', () => {
+it('recognizes the changes of a detached deploy instead of reporting them as drift', () => {
   const second = deploy(2, { web: 'web:2', api: 'api:2' }, 'detached')
   expect(summarize([second, first], live({ web: 'web:2', api: 'api:2' }))).toEqual({
     newest: 2,
@@ -58,7 +58,7 @@ it('treats a detached deploy as live, not as drift', () => {
   })
 })
 
-it('tracks each service separately after a partial deploy, and undoes to the previous revision', () => {
+it('tracks each service separately after a partial deploy, and uses the previous revision for undo', () => {
   const second = deploy(2, { web: 'web:2', api: 'api:2' }, 'failed')
   expect(summarize([second, first], live({ web: 'web:2', api: 'api:1' }))).toEqual({
     newest: 2,

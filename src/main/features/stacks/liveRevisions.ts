@@ -1,4 +1,4 @@
-// Finds the revision that each live service is running. After a failed, stopped or rolled-back deploy, the
+// Finds the revision that each service is currently running. After a failed, stopped or rolled-back deploy, the
 // services of a stack can be on different revisions.
 import { canonicalizeSpec, findDrift, serviceFields, type FieldDigests } from '../services/index.ts'
 import { networkNames, type LiveSwarm } from './liveStack.ts'
@@ -12,17 +12,17 @@ export interface ServiceRevision {
 }
 
 export interface LiveRevisions {
-  /** By service name. Omits services that Swarmdeck did not deploy. */
+  /** The revision of each service, by service name. Services that Swarmdeck did not deploy are omitted. */
   readonly services: ReadonlyMap<string, ServiceRevision>
   /** The newest revision that any service is running. */
   readonly newest: StoredRevision | null
-  /** The newest revision that was fully deployed, which is the target of an undo. */
+  /** The newest revision that was deployed to all of its services. Undoing a deploy rolls back to it. */
   readonly lastComplete: StoredRevision | null
 }
 
 /**
- * @param history newest first
- * @param scaledByLoad the autoscaled services. A change to their replica count does not count as drift.
+ * @param history the stack's revisions, newest first
+ * @param autoscaled the autoscaled services. A change to their replica count does not count as drift.
  */
 export function findLiveRevisions(
   history: readonly StoredRevision[],

@@ -1,4 +1,4 @@
-// The swarm has its own `host` network, with an ID that GET /networks never lists.
+// Services refer to the `host` network by a swarm-scoped ID that GET /networks does not list.
 import { afterEach, expect, it } from 'vitest'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { canonicalizeSpec } from '../services/canonicalizeSpec.ts'

@@ -19,7 +19,7 @@ import {
 
 export interface LiveService {
   readonly id: string
-  /** Version.Index, which an update must send back. */
+  /** Docker's `Version.Index`. An update request must include it, so that Docker can detect conflicts. */
   readonly version: number
   readonly name: string
   readonly stack: string | null
@@ -50,12 +50,12 @@ export interface LiveObject {
   readonly name: string
   readonly stack: string | null
   readonly labels: Readonly<Record<string, string>>
-  /** Base64. Null for secrets, because Docker never returns their data. */
+  /** The base64-encoded content of a config. Null for a secret, because Docker never returns secret data. */
   readonly data: string | null
   readonly spec: Json
 }
 
-/** Covers the whole swarm, because ports and names can conflict with other stacks. */
+/** Includes the objects of all stacks, because a stack's ports and names can conflict with any of them. */
 export interface LiveSwarm {
   readonly services: readonly LiveService[]
   readonly networks: readonly LiveNetwork[]
@@ -86,7 +86,7 @@ const objectRecord = z.looseObject({
   Spec: z.looseObject({ Name: z.string(), Labels: labelMap, Data: z.string().nullish() }),
 })
 
-/** Also inspects networks that services use but GET /networks omits. */
+/** GET /networks omits some networks that services use, such as `host`. These are inspected individually. */
 export async function readLiveSwarm(engine: Engine, signal: AbortSignal): Promise<LiveSwarm> {
   const readList = async (path: string, about: string, query = {}): Promise<unknown[]> =>
     parseList(await requestJson(engine, { path, query, about }, signal), about)

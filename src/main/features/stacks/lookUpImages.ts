@@ -14,7 +14,7 @@ export interface LookedUpImage extends ResolvedImage {
   readonly login: string | null
 }
 
-/** The result is keyed by the requested name. A failed lookup has a `warning`. */
+/** Returns a result for each image name. If a lookup fails, its result has a `warning`. */
 export async function lookUpImages(
   engine: Engine,
   images: readonly string[],

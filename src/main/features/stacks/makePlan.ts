@@ -1,4 +1,5 @@
-// Creates a plan by comparing the files with the live swarm and checking for problems. Read-only.
+// Creates a deploy plan by comparing a stack's files with the current state of the swarm and checking for
+// problems. Planning changes nothing in the swarm.
 import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
 import type { PlanFinding, PlanItem, StackPlan, StackSource } from '../../../shared/model/stack.ts'
@@ -63,14 +64,14 @@ import { findVirtualIpProblems } from './findVirtualIpProblems.ts'
 export interface PlanOptions {
   readonly connectionId: string
   readonly stack: string
-  /** The source in the form that will be stored. */
+  /** The stack's files with secret values removed, as returned by `toStoredSource`. */
   readonly source: StackSource
-  /** All available files, including those to copy into volumes. */
+  /** The original stack files, including any files that the deploy copies into volumes. */
   readonly files: StackSource['files']
   readonly file: ComposeFile
   readonly prune: boolean
   readonly resolveImage: StackPlan['resolveImage']
-  /** False in a rollback, because secret values are not stored. */
+  /** Whether the files include a secret's value. In a rollback, they do not, because values are not stored. */
   readonly hasSecretValue: (name: string) => boolean
   /**
    * Returns true if `data` matches the value that Swarmdeck last deployed, or null if that value is unknown.
@@ -78,11 +79,11 @@ export interface PlanOptions {
    * If `id` is a service ID, `data` is the service's registry credentials.
    */
   readonly isSameSecret: (id: string, data: string) => boolean | null
-  /** The revision whose images should be pinned. */
+  /** In a rollback, the revision to return to. The plan uses that revision's exact image digests. */
   readonly rollbackTarget?: StoredRevision
   readonly isUnattended?: boolean
   readonly renewCredentials?: boolean | undefined
-  /** Extra findings to include, such as loader warnings or an outdated file. */
+  /** Additional warnings and errors to include in the plan, such as warnings from the Compose loader. */
   readonly findings: readonly PlanFinding[]
 }
 
@@ -90,17 +91,19 @@ export interface PlanDeps {
   readonly engine: Engine
   readonly state: ClusterState
   readonly logins: RegistryAuthProvider
-  /** Newest first. */
+  /** The stack's revisions, newest first. */
   readonly history: readonly StoredRevision[]
-  /** Images that services are known to have used. */
+  /** Returns the image history of the swarm's services. */
   readonly uses: () => readonly ImageUse[]
-  /** See `inspectNodes`. */
+  /** Queries the nodes for volumes and for ports in use. */
   readonly nodes: (options: NodeQuery) => Promise<NodeInspection>
   readonly scaledByLoad: AutoscaledServices
   readonly lastLocation: AssessmentDeps['lastLocation']
 }
 
-/** Errors: `compose.invalid` if the file cannot be converted to specs, or any Docker error. */
+/**
+ * Throws `compose.invalid` if the file cannot be converted to Docker specs. Docker errors are passed on.
+ */
 export async function makePlan(
   deps: PlanDeps,
   options: PlanOptions,
@@ -146,8 +149,11 @@ export async function makePlan(
     isSame: options.isSameSecret,
     keyOf: (kind: 'secret' | 'config', name: string) => findComposeKey(file, stack, kind, name) ?? name,
   }
-  const secrets = planObjects('secret', requests.secrets, live, { ...facts, given: options.hasSecretValue })
-  const configs = planObjects('config', requests.configs, live, { ...facts, given: () => true })
+  const secrets = planObjects('secret', requests.secrets, live, {
+    ...facts,
+    hasValue: options.hasSecretValue,
+  })
+  const configs = planObjects('config', requests.configs, live, { ...facts, hasValue: () => true })
   const imagesToRenew = new Set<string>()
   if (options.renewCredentials)
     for (const image of new Set(requests.services.map(({ spec }) => imageIn(spec))))
@@ -251,7 +257,8 @@ export async function makePlan(
     },
     signal,
   )
-  // Do not offer to pin the running service to a node, because this deploy would overwrite the constraint.
+  // A data loss warning normally offers to add a placement constraint to the running service. Remove that
+  // offer, because this deploy would overwrite the constraint.
   const dataRisks = assessments.flatMap(({ risks }) => risks).map((risk) => ({ ...risk, pin: undefined }))
   const items = [
     ...networks.items,
@@ -308,9 +315,9 @@ const commandOf = ({ source, stack, prune, resolveImage }: PlanOptions): string 
 const taskRecord = z.looseObject({ ServiceID: z.string() })
 
 /**
- * Adds tasks that are still starting to the running count. GET /services cannot distinguish them from
- * tasks that exited permanently. The task list is fetched only if a service in the stack is missing
- * replicas.
+ * Counts tasks that are still starting as running. GET /services reports only a running count, so a service
+ * that is starting would look the same as a service whose tasks have exited for good. To save a request,
+ * tasks are listed only if a service in the stack is missing replicas.
  */
 async function withStartingTasks(
   engine: Engine,
@@ -343,7 +350,7 @@ async function withStartingTasks(
   }
 }
 
-/** Finds services that use a rotated secret or config while the stack files still refer to an older version. */
+/** Warns if the deploy would switch a service from a rotated secret or config back to an older version. */
 
 export function findOlderObjects(
   items: readonly PlanItem[],
@@ -365,7 +372,8 @@ export function findOlderObjects(
           return each.kind === kind && previous.base === base && previous.version > version
         })
         if (newer === undefined) return []
-        // An object that the stack created is removed with the stack, so it must not be marked external.
+        // Do not suggest `external: true` for an object that the stack created, because removing the stack
+        // would still remove that object.
         const isOwn = (kind === 'secret' ? live.secrets : live.configs).some(
           (each) => each.name === newer.object && each.stack === stack,
         )

@@ -1,4 +1,5 @@
-// One of three managers dies during a deploy. The deploy continues, or reports which changes were applied.
+// Tests a deploy during which one of three managers fails. The deploy must either continue or report which
+// changes were applied.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import type { Operation } from '../../../shared/model/operation.ts'

@@ -1,12 +1,12 @@
-// Masks the values of secret variables before a plan is shown or stored. It covers every field that they
-// were interpolated into, such as a command.
+// Masks the values of secret variables before a deploy plan is shown or stored. A value is masked in every
+// field that it was interpolated into, such as a service's command.
 import type { PlanField, PlanItem, StackSource } from '../../../shared/model/stack.ts'
 import { Files } from '../../core/compose/load/files.ts'
 import { dotEnvOf } from '../../core/compose/load/loadFiles.ts'
 import { mayBeSecret } from '../../../shared/access/mayBeSecret.ts'
 import { MASKED_VALUE } from '../services/index.ts'
 
-/** These values reveal nothing and occur everywhere, so they are not masked. */
+/** Values such as `1` or `true` are not masked. They reveal nothing, and they also occur in unrelated text. */
 const trivialValues = /^(?:\d{0,3}|true|false|yes|no|on|off)$/i
 
 /**
@@ -23,7 +23,10 @@ export function findSecretValues(sources: readonly StackSource[]): string[] {
   return [...new Set(values)].toSorted((a, b) => b.length - a.length)
 }
 
-/** In a stored `.env`, a name without a value marks a variable whose value is secret. */
+/**
+ * Returns the lines of the stored `.env` file. Each secret was stored as just its name, without `=value`, so a
+ * variable is secret if its name is in this set.
+ */
 function bareNames(source: StackSource): ReadonlySet<string> {
   const lines = new Files(source, null).dotEnv?.text.split('\n') ?? []
   return new Set(lines.map((line) => line.trim().replace(/^export\s+/, '')))
@@ -46,7 +49,7 @@ export function maskItems(values: readonly string[], items: readonly PlanItem[])
   }))
 }
 
-/** A field still shows as changed if only a masked value differs. */
+/** If the old and new values look the same after masking, the new value is labeled "(another value)". */
 export function maskFields(values: readonly string[], fields: readonly PlanField[]): PlanField[] {
   return fields.map((field) => {
     // Always show the image, even if its name (such as `postgres`) is also used as a password.
@@ -55,8 +58,8 @@ export function maskFields(values: readonly string[], fields: readonly PlanField
       text === null ? null : maskText(values, text),
     )
     if (before === undefined || after === undefined) return field
-    // Also mask the previous value. If it was deployed with the Docker CLI, Swarmdeck may not know that it is
-    // secret.
+    // If the new value contains more known secrets than the old value, hide the old value completely. It may
+    // contain a secret that Swarmdeck does not know, for example from a deploy with the Docker CLI.
     const now =
       before !== null && countNewMasks(field.now, before) < countNewMasks(field.after, after)
         ? MASKED_VALUE
@@ -80,11 +83,14 @@ export function maskText(values: readonly string[], text: string): string {
   )
 }
 
-/** A password such as `postgres` must not be masked in `/var/lib/postgresql` or `postgres-data`. */
+/**
+ * If the password is a plain word such as `postgres`, the pattern avoids matching it inside paths and longer
+ * names, such as `/var/lib/postgresql` or `postgres-data`.
+ */
 const toSearchPattern = (value: string): string | RegExp =>
   /^[a-z]{1,12}$/i.test(value) ? new RegExp(`(?<!/)${value}(?![\\w-])`, 'g') : value
 
-/** The value as plain text, shell-quoted and JSON-escaped. */
+/** Returns the forms in which a value can appear in a plan: plain, shell-escaped and JSON-escaped. */
 const escapedForms = (value: string): readonly string[] => [
   value,
   value.replaceAll("'", `'\\''`),

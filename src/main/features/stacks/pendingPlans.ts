@@ -17,9 +17,9 @@ export interface DesiredService {
   readonly changes: boolean
   /** The image as written in the file, which determines the registry credentials to send. */
   readonly image: string
-  /** If true, the stored registry credentials are not sent. See `keepsCredentials`. */
+  /** If true, the deploy sends no registry credentials, so the service keeps its current credentials. */
   readonly keepsLogin?: boolean
-  /** Why the registry did not return the image. */
+  /** The error message if the image lookup in the registry failed. */
   readonly lookupError?: string
 }
 
@@ -38,13 +38,16 @@ export interface DesiredObject {
 export interface PendingPlan {
   readonly plan: StackPlan
   readonly swarmId: string
-  /** Stored with the revision, except for `env`, which is encrypted separately. */
+  /** The stack's files, which are saved with the revision. The variables in `env` are encrypted separately. */
   readonly source: StackSource
-  /** Files that are used only by secrets. They are never stored. */
+  /** The paths of files that are used only as secret content. The content of these files is never stored. */
   readonly secretFiles: readonly string[]
   /** The networks to create. */
   readonly networks: StackRequests['networks']
-  /** Networks that Docker listed at planning time. They may be gone, since a removed network stays listed for a few seconds. */
+  /**
+   * The stack's networks that already existed at planning time. The deploy checks them again, because Docker
+   * keeps listing a removed network for a few seconds.
+   */
   readonly listedNetworks: StackRequests['networks']
   readonly objects: readonly DesiredObject[]
   readonly services: readonly DesiredService[]
@@ -53,9 +56,9 @@ export interface PendingPlan {
   readonly removed: readonly LiveService[]
   /** Services that must be removed first because another service takes over their ports. */
   readonly removedFirst: ReadonlySet<string>
-  /** A digest of each field of each item, used later to detect drift. */
+  /** A hash of each field of each service. The hashes are used later to detect manual changes. */
   readonly digests: FieldDigests
-  /** Variables without a value or a default, which were replaced with an empty string. */
+  /** Variables that have neither a value nor a default. An empty string was substituted for each. */
   readonly unsetVariables?: readonly string[]
 }
 
@@ -78,7 +81,7 @@ export class PendingPlans {
     }
   }
 
-  /** Errors: `stack.planGone` if the plan is unknown, has expired, or belongs to another connection or stack. */
+  /** Throws `stack.planGone` if the plan is unknown, has expired, or belongs to another connection or stack. */
   get(id: string, connectionId: string, stack: string): PendingPlan {
     this.#removeExpired()
     const found = this.#plans.get(id)?.plan
@@ -88,7 +91,7 @@ export class PendingPlans {
     return found
   }
 
-  /** Prevents a plan from being deployed twice. */
+  /** Discards a plan. A deploy calls this when it starts, so that the same plan cannot be deployed twice. */
   drop(id: string): void {
     this.#plans.delete(id)
   }

@@ -39,7 +39,7 @@ export function findLongNames(requests: StackRequests): PlanFinding[] {
             'plan.nameTooLong',
             name,
             `The ${kind} name ${name} has ${name.length} characters. The maximum is ${maxLength}.`,
-            'Shorten its name or the stack’s name.',
+            `Shorten the ${kind} name or the stack name.`,
           ),
         ]
   return [
@@ -146,7 +146,7 @@ export function findImageProblems(
         name,
         warning,
         restarts
-          ? 'The service’s tasks will restart, as with docker stack deploy. To keep the running digest, resolve only images that changed.'
+          ? 'The service’s tasks will restart, as they would with docker stack deploy. To keep the current image, choose to resolve only images that changed.'
           : 'Check the image name, the registry and your credentials.',
       ),
     ]
@@ -177,7 +177,7 @@ export function findIgnoredStartIntervals(
         'warning',
         'plan.startInterval',
         name,
-        `${nodeLabel} ${outdatedNodes.length === 1 ? 'runs' : 'run'} Docker ${first.engineVersion}, which ignores start_interval. There, ${name} is checked for the first time after ${formatDuration(interval)}, and counts as starting until then.`,
+        `${nodeLabel} ${outdatedNodes.length === 1 ? 'runs' : 'run'} Docker ${first.engineVersion}, which ignores start_interval. Tasks of ${name} that run there stay in the starting state until their first health check, after ${formatDuration(interval)}.`,
         'Set a shorter healthcheck.interval, or update Docker to 25 or later.',
       ),
     ]
@@ -258,7 +258,10 @@ export function findOrphanedServices(orphans: readonly string[], prune: boolean)
   ]
 }
 
-/** Reports swarm-cronjob labels that have no effect because swarm-cronjob is neither running nor part of this stack. */
+/**
+ * Adds a note if services have `swarm.cronjob` labels, but the swarm-cronjob scheduler is neither running nor
+ * part of this stack. Without the scheduler, the labels have no effect.
+ */
 export function findCronjobLabels(
   wanted: ReadonlyArray<{ readonly name: string; readonly spec: Json }>,
   { services }: Pick<ClusterState, 'services'>,
@@ -277,8 +280,8 @@ export function findCronjobLabels(
     {
       severity: 'note',
       code: 'plan.cronjobLabels',
-      message: `swarm-cronjob does not run in this cluster, so the swarm.cronjob labels of ${formatList(jobs.map(({ name }) => name))} have no effect without an automation rule.`,
-      hint: 'After the deploy, create rules from the labels on the Automation page.',
+      message: `swarm-cronjob is not running in this cluster, so the swarm.cronjob labels of ${formatList(jobs.map(({ name }) => name))} have no effect.`,
+      hint: 'To schedule these jobs, go to the Automation page after the deploy and create rules from the labels.',
       item: first.name,
       place: null,
     },

@@ -1,5 +1,5 @@
-// Adds findings to a deploy plan if it would expose a service in a dangerous way. Also removes published
-// ports from stack files.
+// Warns if a deploy would expose a service dangerously, for example by publishing a database port. Also
+// provides the fix that removes such ports from the Compose files.
 import { isMap, isNode } from 'yaml'
 import { isDatabasePort, nonDatabasePorts } from '../../../shared/databases/databasePorts.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -37,7 +37,7 @@ export function listNonDatabasePorts(services: readonly DesiredService[]): Publi
   })
 }
 
-/** Errors: `input.invalid` if no file lists the ports in a form that can be edited safely. */
+/** Throws `input.invalid` if no Compose file lists the ports in a form that can be edited safely. */
 export function unpublishPorts(source: StackSource, ports: ServicePorts): StackSource {
   const files = source.files.map((file) => {
     const text = source.compose.includes(file.path) && removePorts(new YamlFile(file.path, file.text), ports)
@@ -53,7 +53,7 @@ export function unpublishPorts(source: StackSource, ports: ServicePorts): StackS
 function removePorts(file: YamlFile, { service, targets }: ServicePorts): string | null {
   const definition = mapIn(file.root, 'services', service)
   const ports = seqIn(definition, 'ports')
-  // Other services may share an anchored value.
+  // Do not edit a value that has a YAML anchor, because other services may refer to it.
   if (definition === null || ports === null || definition.anchor || ports.anchor) return null
   const kept = ports.items.filter((item) => {
     const target = isMap(item)
@@ -63,7 +63,7 @@ function removePorts(file: YamlFile, { service, targets }: ServicePorts): string
   })
   if (kept.length === ports.items.length) return null
   ports.items = kept
-  // An empty list must stay if it overrides inherited ports.
+  // Remove an empty `ports` key, unless it overrides ports from a merge key (`<<`) or has a tag (`!override`).
   if (kept.length === 0 && !hasKey(definition, '<<') && ports.tag === undefined) dropKey(definition, 'ports')
   return file.text()
 }

@@ -101,7 +101,8 @@ export function stackPlanHandlers({
       return (await planSource(context, { ...request, ...resolved, ...versioned }, signal)).plan
     },
     planRevision: async (request, { signal }) =>
-      (await planRevision(await getPlanContext(request.connectionId, signal), request, signal)).held.plan,
+      (await planRevision(await getPlanContext(request.connectionId, signal), request, signal)).pendingPlan
+        .plan,
     compare: async ({ stack, left, right }) => {
       const both = [left, right].map((id) => {
         const stored = getRevision(stacks, id, stack)
@@ -109,13 +110,13 @@ export function stackPlanHandlers({
         return {
           number: stored.revision.number,
           source,
-          asked: source === null ? null : loadStackRequests(source, stack),
+          requests: source === null ? null : loadStackRequests(source, stack),
         }
       })
       const [a, b] = both
-      const unread = both.flatMap(({ number, asked }) => (asked === null ? [number] : []))
+      const unread = both.flatMap(({ number, requests }) => (requests === null ? [number] : []))
       const values = findSecretValues(both.flatMap(({ source }) => source ?? []))
-      const items = a?.asked && b?.asked ? compareRequests(a.asked, b.asked) : []
+      const items = a?.requests && b?.requests ? compareRequests(a.requests, b.requests) : []
       return { items: maskItems(values, items), unread }
     },
     drift: async ({ connectionId, stack }, { signal }) => {
@@ -135,7 +136,7 @@ export function stackPlanHandlers({
       const engine = await clusters.engine(connectionId, signal)
       const live = await readLiveStack(engine, { stack }, signal)
       const both = renderForDiff(live, stackRequests(file, stack, engine.apiVersion))
-      // The renderer may see values that it sent. All other secret values stay in the main process.
+      // Mask secret values before returning the text, except for values that the renderer sent itself.
       const userEnteredValues = new Set(Object.values(source.env))
       const values = findSecretValues([resolved]).filter((value) => !userEnteredValues.has(value))
       return { live: maskText(values, both.live), files: maskText(values, both.files) }
@@ -164,7 +165,8 @@ export function stackPlanHandlers({
         return { source: await readNewestSource(context, request, signal) }
       const { template } = deployedSource
       const inherited = withInheritedVariables(deployedSource, stacks)
-      // Fail if the saved variables were lost. Otherwise, the template would generate a new, wrong database password.
+      // Fail if the saved variables were lost. Otherwise, the template would generate a new password that the
+      // existing database does not accept.
       if (inherited.lost !== null && inherited.lost.revision !== null)
         assertNoLostVariables(inherited.lost, new Set(inherited.lost.names), { variables: [] })
       const source = await upgradeTemplate(

@@ -16,7 +16,7 @@ import type { PendingPlan } from './pendingPlans.ts'
 import { planSource, type PlanRequest, type PlanContext } from './planSource.ts'
 import type { StoredRevision } from './revisionTable.ts'
 
-/** Automatic deploys check this, so that a new commit does not recreate a stack that was removed. */
+/** True if the stack has any services. Automatic deploys check this to avoid recreating a removed stack. */
 export const isRunning = ({ services }: Pick<ClusterState, 'services'>, stack: string): boolean =>
   [...services.values()].some((service) => service.stack === stack)
 
@@ -24,7 +24,7 @@ export interface GitRevision extends StoredRevision {
   readonly git: GitOrigin
 }
 
-/** Errors: `stack.revisionNotFound` if the last deploy did not come from a repository. */
+/** Throws `stack.revisionNotFound` if the last deploy did not come from a Git repository. */
 export function getLastGitRevision(history: readonly StoredRevision[], stack: string): GitRevision {
   const [newest] = history
   const git = newest?.document.source.git
@@ -42,7 +42,10 @@ interface NewestRequest {
   readonly from?: { readonly [Key in keyof GitLocation]?: string | undefined } | undefined
 }
 
-/** The location to read the newest files from. Errors: `stack.revisionNotFound`. */
+/**
+ * Returns the repository URL, branch and path that the stack tracks, with any overrides in `from` applied.
+ * Throws `stack.revisionNotFound` if no repository URL is known.
+ */
 export function followedLocation(
   history: readonly StoredRevision[],
   { stack, from }: Pick<NewestRequest, 'stack' | 'from'>,
@@ -54,7 +57,8 @@ export function followedLocation(
 
 /**
  * Reads the latest commit's files and applies the edits and variables of the last deploy.
- * Errors: `git.*`, `input.invalid`, `stack.revisionNotFound`.
+ * Throws a `git.*` error if the repository cannot be read, `input.invalid` if it has no stack at the path,
+ * and `stack.revisionNotFound` if the stack has no revision or no repository.
  */
 export async function readNewestFiles(
   history: readonly StoredRevision[],
@@ -107,7 +111,10 @@ export async function renameChangedObjects(
   }
 }
 
-/** Enables pruning only if the new files remove a service that the last deploy included. */
+/**
+ * Plans a deploy of the newest files. The plan prunes services only if the new files drop a service from the
+ * last deploy. A service that was added to the stack manually does not trigger pruning.
+ */
 export async function planNewest(
   context: PlanContext,
   request: Pick<PlanRequest, 'connectionId' | 'stack' | 'source' | 'isUnattended'>,

@@ -9,12 +9,12 @@ import type { Planned } from './planObjects.ts'
 const noRestart = { restarts: false, tasks: 0 } as const
 
 interface ClusterInfo {
-  /** The name of the manager that `live` was read from. */
+  /** The name of the connected manager. Any local networks in the network list belong to this node. */
   readonly manager: string
   readonly nodes: ReadonlyArray<{ readonly hostname: string; readonly address: string }>
 }
 
-/** `wanted` in the result lists the networks to create. */
+/** Returns a plan item for each network, any problems, and the requests that create the missing networks. */
 export function planNetworks(
   requests: StackRequests['networks'],
   live: readonly LiveNetwork[],
@@ -97,7 +97,7 @@ const networkDiffers = (name: string, differences: readonly string[]): PlanFindi
   place: null,
 })
 
-/** Converts the body of POST /networks/create to fields with their Compose names. */
+/** Converts the body of POST /networks/create to name-value pairs that use the Compose file's key names. */
 export function networkFields(body: Json): Array<readonly [string, string]> {
   const subnets = subnetsOf(body)
   return [
@@ -113,7 +113,7 @@ export function networkFields(body: Json): Array<readonly [string, string]> {
 
 function networkDifferences(body: Json, live: LiveNetwork): string[] {
   const subnets = subnetsOf(body)
-  // Ignore options that Docker adds, such as the VXLAN ID.
+  // Compare only the options that the file sets, because Docker adds others, such as the VXLAN ID.
   const options = Object.entries(recordOf(body['Options'])).some(
     ([key, value]) => live.options[key] !== value,
   )

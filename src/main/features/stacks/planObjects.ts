@@ -1,4 +1,4 @@
-// Plans a stack's secrets and configs. Once they exist, only their labels can change.
+// Plans the changes to a stack's secrets and configs. Docker can update their labels, but not their content.
 import type { NewObjectName, PlanFinding, PlanItem } from '../../../shared/model/stack.ts'
 import { mayBeSecret } from '../../../shared/access/mayBeSecret.ts'
 import { nextVersionName } from '../../../shared/swarm/objectVersion.ts'
@@ -20,9 +20,9 @@ export interface Planned<T> {
 const noRestart = { restarts: false, tasks: 0 } as const
 
 export interface ObjectLookups {
-  /** Whether a secret's value is available. Always false in a rollback. */
-  readonly given: (name: string) => boolean
-  /** Whether Swarmdeck deployed the secret with this data. Returns null if unknown. */
+  /** Whether the files include a secret's value. In a rollback, they do not, because values are not stored. */
+  readonly hasValue: (name: string) => boolean
+  /** Whether `data` matches the value that Swarmdeck last deployed. Returns null if that value is unknown. */
   readonly isSame: (id: string, data: string) => boolean | null
   /** Returns the object's key in the Compose file. */
   readonly keyOf: (kind: DesiredObject['kind'], name: string) => string
@@ -38,7 +38,7 @@ export function planObjects(
   const names = [...all, ...requests].map(({ name }) => name)
   const planned = requests.map(({ name, body }) => {
     const existing = all.find((each) => each.name === name)
-    const hasValue = lookups.given(name)
+    const hasValue = lookups.hasValue(name)
     const sizeProblem = hasValue ? checkSize(kind, name, body) : null
     if (existing === undefined)
       return planNewObject(kind, name, body, hasValue ? sizeProblem : secretGone(name))
@@ -78,8 +78,8 @@ interface PlannedObject {
 }
 
 /**
- * Checks the size before the deploy, because Docker would reject the object partway through. Objects that
- * use a driver have no data and are skipped.
+ * Checks the size in advance, so that Docker does not reject the secret or config in the middle of a deploy.
+ * An object that gets its value from a driver has no data to check.
  */
 function checkSize(kind: DesiredObject['kind'], name: string, body: Json): PlanFinding | null {
   const bytes = Buffer.byteLength(textOf(body['Data']), 'base64')
@@ -132,8 +132,8 @@ function planNewObject(
 }
 
 /**
- * @param isSame whether a secret's content matches the live value, or null if unknown
- * @param sizeProblem ignored if the secret is empty, because the deploy then keeps its current value
+ * @param isSame whether a secret's content matches the deployed value, or null if that is unknown
+ * @param sizeProblem the result of `checkSize`. It is ignored for an empty secret, which keeps its value.
  */
 function planExistingObject(
   object: Omit<DesiredObject, 'verb'> & { readonly live: LiveObject; readonly newName: NewObjectName },
@@ -171,7 +171,7 @@ function planExistingObject(
   }
   return {
     item,
-    // A new name would not fix an invalid size.
+    // Report a size error instead of suggesting a new name, because a new name would not fix the size.
     findings: hasDataChanged ? [sizeProblem ?? dataChanged(name, newName)] : [],
     wanted: { ...object, verb },
     isUnknown: isChecked && isSame === null && !hasDataChanged,

@@ -12,13 +12,16 @@ export interface PlanRevisionOptions {
   readonly stack: string
   /** The revision's ID. */
   readonly revision: string
-  /** By default, pruning is enabled only if every service to be pruned was added by a later revision. */
+  /**
+   * Whether to remove services that are not in the revision's files. By default, they are removed only if all
+   * of them were added by later revisions.
+   */
   readonly prune?: boolean | undefined
   /** Defaults to the setting that the target revision was deployed with. */
   readonly resolveImage?: StackPlan['resolveImage'] | undefined
 }
 
-/** Errors: `stack.revisionNotFound`. */
+/** Throws `stack.revisionNotFound` if the revision does not exist or belongs to another stack. */
 export function getRevision(
   { revisions }: Pick<StackTools, 'revisions'>,
   id: string,
@@ -42,14 +45,14 @@ export function getRevisionSource(
 }
 
 /**
- * Secrets keep their live values, because revisions do not store them.
- * Errors: `stack.revisionNotFound`, or any planning error.
+ * Plans the rollback. Secrets keep their current values, because revisions do not store secret values.
+ * Throws `stack.revisionNotFound` if the revision does not exist. Planning errors are passed on.
  */
 export async function planRevision(
   context: PlanContext,
   { connectionId, stack, revision: id, prune, resolveImage }: PlanRevisionOptions,
   signal: AbortSignal,
-): Promise<{ readonly kept: StoredRevision; readonly held: PendingPlan }> {
+): Promise<{ readonly targetRevision: StoredRevision; readonly pendingPlan: PendingPlan }> {
   const targetRevision = getRevision(context.stacks, id, stack)
   const { document, revision } = targetRevision
   const { source, lost } = withInheritedVariables(
@@ -76,13 +79,17 @@ export async function planRevision(
     context.stacks.revisions.list(context.state.info?.swarmId ?? '', stack),
   )
   if (prune !== undefined || pendingPlan.removed.every(({ name }) => added.has(name)))
-    return { kept: targetRevision, held: pendingPlan }
-  // Pruning would remove a service that no later revision added. Create the plan again without pruning.
+    return { targetRevision, pendingPlan }
+  // Pruning would also remove a service that did not come from a later revision, such as a manually created
+  // service. Plan again without pruning.
   context.stacks.plans.drop(pendingPlan.plan.id)
-  return { kept: targetRevision, held: await createPlan(false) }
+  return { targetRevision, pendingPlan: await createPlan(false) }
 }
 
-/** Excludes services that already existed when this revision was deployed, even if its files omitted them. */
+/**
+ * Returns the names of the services that later revisions added. A service that already existed at the time
+ * of the given revision does not count, even if it was not in that revision's files.
+ */
 function findServicesAddedSince(
   { document, revision }: StoredRevision,
   history: readonly StoredRevision[],

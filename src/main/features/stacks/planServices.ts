@@ -1,4 +1,4 @@
-// Plans a stack's services by comparing each desired spec with the live one.
+// Plans the changes to a stack's services by comparing each desired spec with the current spec in Docker.
 import type { PlanItem, StackPlan } from '../../../shared/model/stack.ts'
 import { formatDuration } from '../../../shared/text/units.ts'
 import { withObjectIds } from '../../core/compose/convert/fileObjects.ts'
@@ -24,8 +24,9 @@ import type { LookedUpImage } from './lookUpImages.ts'
 import { getRedeployEffect } from './redeployEffect.ts'
 
 /**
- * @param hasLogin whether Swarmdeck last deployed the service with these credentials, or null if unknown
- * @param imagesToRenew images whose services always receive the current registry credentials
+ * @param hasCredentials tests whether a service was last deployed with the given registry credentials. It
+ * returns null if that is unknown.
+ * @param imagesToRenew services that use these images always receive the current registry credentials
  */
 export function planServices(
   requests: StackRequests,
@@ -51,7 +52,8 @@ export function planServices(
     const existing = live.services.find((each) => each.name === name) ?? null
     const image = imageOf(requested)
     const resolveImage = resolveModeFor(name)
-    // Ignore a lookup of the same image that was made for another service.
+    // Lookups are shared between services with the same image. Use the result only if this service's image
+    // should be resolved.
     const found = shouldResolveImage(toDockerService(existing), requested, resolveImage)
       ? (lookedUp.get(image) ?? null)
       : null
@@ -95,7 +97,10 @@ export function planServices(
   }
 }
 
-/** Automatic deploys rerun a failed job. Otherwise, a deploy could succeed although its migration never completed. */
+/**
+ * Automatic deploys skip unchanged services, except for failed jobs. Otherwise, a deploy could report success
+ * even though a job, such as a database migration, never completed.
+ */
 function isFailedJob({ id, status }: LiveService, { services, tasks }: ClusterState): boolean {
   if (status.runs === null || status.running > 0 || services.get(id)?.health === 'complete') return false
   const newest = [...tasks.values()]
@@ -156,9 +161,9 @@ export interface PlannedService {
 
 /**
  * Lists the changed fields of a service, and works out whether its tasks restart.
- * @param deployed the field digests of the last deploy
- * @param renewsLogin if true, updates the service's registry credentials, even if nothing else changed
- * @param resends whether to redeploy an unchanged service, for example to rerun a job; see `getRedeployEffect`
+ * @param deployed hashes of the field values from the last deploy, used to detect manual changes
+ * @param renewsCredentials if true, updates the service's registry credentials, even if nothing else changed
+ * @param redeploysUnchanged whether to redeploy an unchanged service, for example to rerun a job
  */
 export function planService(
   name: string,
@@ -238,8 +243,8 @@ function restartNote(after: Json, count: number): string {
   const delay = numberOf(getPath(policy, 'Delay'))
   const orderNote =
     textOf(getPath(policy, 'Order')) === 'start-first'
-      ? 'the new one starts first'
-      : 'the old one stops first'
+      ? 'the new task starts first'
+      : 'the old task stops first'
   const pace =
     count === 1
       ? 'Its task restarts'

@@ -1,4 +1,4 @@
-// Loads a stack's files, creates a plan, and holds the plan until it is deployed.
+// Loads a stack's files, creates a deploy plan from them, and keeps the plan in memory until it is deployed.
 import { AppError } from '../../../shared/errors.ts'
 import type {
   ComposeProblem,
@@ -27,7 +27,7 @@ export interface PlanRequest {
   readonly connectionId: string
   readonly stack: string
   readonly source: StackSource
-  /** Inherited variables whose values are no longer available. */
+  /** Variables from an earlier revision whose saved values are no longer available. */
   readonly lost?: LostVariables | null
   /** IDs of the configs and secrets whose content is known to match the files. */
   readonly matchingIds?: ReadonlySet<string>
@@ -45,13 +45,16 @@ export interface PlanRequest {
 
 export interface PlanContext {
   readonly engine: Engine
-  /** Must already be synced with the cluster. */
+  /** The cluster state, which must have finished loading. */
   readonly state: ClusterState
   readonly logins: RegistryAuthProvider
   readonly stacks: StackTools
 }
 
-/** Errors: `compose.invalid` with `details.problems`, or any Docker error. */
+/**
+ * Throws `compose.invalid` if the files have errors, and lists them in `details.problems`. Docker errors are
+ * passed on.
+ */
 export async function planSource(
   { engine, state, logins, stacks }: PlanContext,
   request: PlanRequest,
@@ -105,7 +108,7 @@ export async function planSource(
       ? (services.get(item) ?? null)
       : findDeclaration(file, source, request.stack, finding)
   }
-  // Live specs contain variable values from earlier deploys, which must be masked too.
+  // The plan also shows the services' current specs, so secrets from earlier deploys must be masked too.
   const previousSources = history.map(({ revision, document }) => ({
     ...document.source,
     env: { ...stacks.variables.get(revision.id, document.variables) },
@@ -123,7 +126,10 @@ export async function planSource(
   return result
 }
 
-/** A variable that is only passed through, as in `environment: [DEBUG]`, is optional and has no warning. */
+/**
+ * Lists the variables that the Compose loader warned about as unset. This excludes pass-through variables,
+ * as in `environment: [DEBUG]`, because they are optional.
+ */
 function findUnsetVariables(problems: readonly ComposeProblem[], { variables }: StackCheck): string[] {
   const warningLocations = new Set(
     problems.flatMap(({ code, place }) => (code === 'compose.variableUnset' ? stableStringify(place) : [])),
@@ -146,7 +152,10 @@ export function invalidFilesError(problems: readonly ComposeProblem[], stack: st
   )
 }
 
-/** Anything that Docker would reject blocks the plan, so that a deploy does not fail halfway. */
+/**
+ * Converts a Compose loader warning for use in the plan. If Docker would reject the setting, the warning
+ * becomes an error, so that the deploy does not fail halfway.
+ */
 const toFinding = ({ code, message, hint, place }: ComposeProblem): PlanFinding => ({
   severity: code === 'compose.engineRefuses' ? 'error' : 'warning',
   code,
@@ -156,7 +165,7 @@ const toFinding = ({ code, message, hint, place }: ComposeProblem): PlanFinding 
   place,
 })
 
-/** Warns if the files match a superseded revision. */
+/** Warns if the files are identical to an older revision, because deploying them would undo newer changes. */
 function findOutdatedFiles(source: StackSource, history: readonly StoredRevision[]): PlanFinding[] {
   const [newest, ...older] = history
   const key = (of: StackSource): string =>

@@ -4,10 +4,11 @@ import type { LiveNetwork, LiveObject, LiveService, LiveSwarm } from './liveStac
 import { getPath, listOf, textOf } from '../../../shared/util/json.ts'
 
 export interface ObjectInUse {
+  /** The object's ID. For a volume, this is its name. */
   readonly id: string
-  /** For example, `secret shop_key`. A volume's `id` is its name. */
+  /** The object's kind and name, such as `secret shop_key`. */
   readonly what: string
-  /** Names of the services that use it. */
+  /** The names of the services that use the object. */
   readonly users: readonly string[]
 }
 
@@ -16,7 +17,7 @@ export interface StackRemoval {
   readonly secrets: readonly LiveObject[]
   readonly configs: readonly LiveObject[]
   readonly networks: readonly LiveNetwork[]
-  /** These cannot be removed, because services outside the stack use them. */
+  /** Objects that cannot be removed, because services outside the stack use them. */
   readonly usedByOthers: readonly ObjectInUse[]
 }
 

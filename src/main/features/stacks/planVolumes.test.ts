@@ -219,7 +219,7 @@ describe('a volume that was removed from the files', () => {
   })
 })
 
-describe('an external share that only some nodes know', () => {
+describe('an external network share that exists on only some nodes', () => {
   const nfs = { driver: 'local', type: 'nfs', o: 'addr=10.0.0.5', device: ':/media' }
   const findingsFor = (seen: VolumesByNode) =>
     planVolumes({
@@ -231,7 +231,7 @@ describe('an external share that only some nodes know', () => {
       nodes,
     }).findings
 
-  it('is a warning that offers to create it on the other nodes', () => {
+  it('causes a warning that offers to create it on the other nodes', () => {
     const { driver, ...options } = nfs
     expect(findingsFor(volumeOn('media', nfs, 'node1'))).toMatchObject([
       {
@@ -242,12 +242,12 @@ describe('an external share that only some nodes know', () => {
     expect(findingsFor(volumeOn('media', nfs, 'node1', 'node2', 'node10'))).toEqual([])
   })
 
-  it('is a warning if the other nodes could not be read', () => {
+  it('causes a warning if the other nodes could not be checked', () => {
     const onlyNode1 = new Map([...volumeOn('media', nfs, 'node1')].slice(0, 1))
     expect(findingsFor(onlyNode1)).toMatchObject([{ code: 'plan.shareMissing' }])
   })
 
-  it('is not offered with a masked password', () => {
+  it('cannot be created from the warning if it needs a password', () => {
     const cifs = { driver: 'local', type: 'cifs', o: 'username=ana,password=secret', device: '//files/media' }
     const [finding] = findingsFor(volumeOn('media', cifs, 'node1'))
     expect(finding?.code).toBe('plan.shareMissing')

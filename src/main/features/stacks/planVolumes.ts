@@ -61,7 +61,10 @@ export function planVolumes(context: VolumePlanContext): Planned {
   }
 }
 
-/** Warns if a service with local volumes can run on several nodes. Global services are exempt. */
+/**
+ * Warns if a replicated service uses local volumes and can run on several nodes, because its data does not
+ * move with its tasks.
+ */
 function findUnpinnedData(service: DesiredService, { nodeVolumes, nodes }: VolumePlanContext): PlanFinding[] {
   const { name, spec } = service
   const [mode = 'Replicated'] = Object.keys(recordOf(spec['Mode']))
@@ -154,7 +157,7 @@ function planVolume(volume: DesiredVolume, { wanted, nodeVolumes, nodes }: Volum
 
 type VolumeLocation = PlanVolume['nodes'][number]
 
-/** Covers every eligible node, and any other node that has the volume. */
+/** Returns the volume's state on each node that has the volume or can run a service that mounts it. */
 function findLocations(
   volume: DesiredVolume,
   nodes: readonly SwarmNode[],
@@ -176,7 +179,10 @@ function findLocations(
     .toSorted((a, b) => byName(a.hostname, b.hostname))
 }
 
-/** Returns the keys of the options that differ, plus `password` if the passwords differ. Empty for an external volume. */
+/**
+ * Returns the names of the options that differ, including `password` if the passwords differ. An external
+ * volume has no requested options, so its result is empty.
+ */
 function differences({ asked, passwordMark }: DesiredVolume, found: FoundVolume): string[] {
   if (asked === null) return []
   const keys = Object.keys({ ...asked, ...found.options }).filter((key) => asked[key] !== found.options[key])
@@ -262,7 +268,7 @@ function findMissingShare(
   if (nodesWithoutShare.length + uncheckedNodes.length === 0) return []
   const names = (some: readonly SwarmNode[]): string => formatList(some.map(({ hostname }) => hostname))
   const { driver = 'local', ...options } = share.options
-  // Do not offer to create the volume if it needs a password, because the value here is masked.
+  // Do not offer to create a volume that needs a password, because only the masked password is available.
   const canCreate = absent.length > 0 && extractPasswords(options).length === 0
   return [
     {
@@ -272,7 +278,7 @@ function findMissingShare(
         nodesWithoutShare.length === 0
           ? `The external volume ${name} is a share on ${share.hostname}, but ${names(uncheckedNodes)} could not be checked. On a node without this volume, ${formatList(services)} gets an empty local volume.`
           : `The external volume ${name} is a share on ${share.hostname}, but on ${names(nodesWithoutShare)}, ${formatList(services)} would get ${local.length === 0 ? 'an empty' : 'a'} local volume instead.`,
-      hint: `${local.length === 0 ? '' : `Remove the local volume on ${names(local)}. `}Create the share’s volume on those nodes under Storage, or declare it with driver_opts in the file.`,
+      hint: `${local.length === 0 ? '' : `Remove the local volume on ${names(local)}. `}Go to Storage and create the volume on those nodes, or declare the volume with driver_opts in the Compose file.`,
       item: name,
       kind: 'volume',
       place: null,

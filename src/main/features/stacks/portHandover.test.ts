@@ -20,7 +20,7 @@ const service = (name: string, port: number, before: number | null): DesiredServ
 const ordered = (services: readonly DesiredService[]): string[][] =>
   groupInPortOrder(services).map((group) => group.map(({ name }) => name))
 
-it('updates each port’s current owner first, along a chain', () => {
+it('updates each port’s current owner first if several services pass ports on', () => {
   const chain = [service('new', 80, null), service('a', 81, 80), service('b', 82, 81), service('c', 90, 90)]
   expect(ordered(chain)).toEqual([['b', 'c'], ['a'], ['new']])
   expect(findPortCycles(chain)).toEqual([])

@@ -25,7 +25,7 @@ export function findPortOwners(services: readonly ServiceUpdate[]): ReadonlyMap<
   )
 }
 
-/** Returns batches to send in order, so that each port is released before it is claimed. */
+/** Groups the service updates into ordered batches, so that each port is released before it is reused. */
 export function groupInPortOrder<T extends ServiceUpdate>(services: readonly T[]): T[][] {
   const owners = findPortOwners(services)
   const groups: T[][] = []
@@ -34,7 +34,8 @@ export function groupInPortOrder<T extends ServiceUpdate>(services: readonly T[]
     const free = remaining.filter(
       (each) => !remaining.some(({ name }) => owners.get(each.name)?.has(name) === true),
     )
-    // If the remaining services form a cycle, send them together. The plan has already reported the error.
+    // If the remaining services all wait for each other, put them in one batch to end the loop.
+    // `findPortCycles` reports this case as an error.
     const group = free.length === 0 ? remaining : free
     groups.push(group)
     remaining = remaining.filter((each) => !group.includes(each))
@@ -60,7 +61,7 @@ export function findPortCycles(services: readonly ServiceUpdate[]): PlanFinding[
   ]
 }
 
-/** Returns every service that must be updated first, directly or indirectly. */
+/** Returns all services that must release a port before the given service can be updated, transitively. */
 function findDependencies(
   name: string,
   owners: ReadonlyMap<string, ReadonlySet<string>>,
@@ -71,11 +72,11 @@ function findDependencies(
   return found
 }
 
-/** Docker releases a port a moment after it accepts the update. */
+/** How long to wait for a port. Docker releases it shortly after accepting the previous owner's update. */
 const HANDOVER_TIMEOUT_MS = 15_000
 const RETRY_INTERVAL_MS = 250
 
-/** Retries while one of `owners` still has the requested port. */
+/** Retries `send` while Docker reports that one of the services in `owners` still uses the port. */
 export async function retryUntilPortFree<T>(
   owners: ReadonlySet<string> | undefined,
   send: () => Promise<T>,

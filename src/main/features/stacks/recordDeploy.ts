@@ -19,13 +19,16 @@ export interface DeployRecorder {
   /** Rolls back to the previous revision, or removes the stack if it is new. */
   readonly undo: Action | null
   readonly settle: (updates: AsyncIterable<StepStatus>) => AsyncIterable<StepStatus>
-  /** Call for each secret or config that Docker accepts, so that later plans can detect a changed secret. */
+  /**
+   * Call this for each secret or config that Docker accepts. It records a fingerprint of a secret's value, so
+   * that later plans can detect a change.
+   */
   readonly onObject: (object: DesiredObject, id: string) => void
   /**
    * Call with a service's new registry credentials. Pass an empty string if the service has no credentials
    * or was rolled back.
    */
-  readonly onLogin: (id: string, login: string) => void
+  readonly onCredentialsChange: (id: string, login: string) => void
 }
 
 export async function recordDeploy(
@@ -62,7 +65,7 @@ export async function recordDeploy(
     const data = textOf(body['Data'])
     if (kind === 'secret' && data !== '') fingerprints[id] = createFingerprint(data)
   }
-  const onLogin: DeployRecorder['onLogin'] = (id, login) => {
+  const onCredentialsChange: DeployRecorder['onCredentialsChange'] = (id, login) => {
     fingerprints[id] = createFingerprint(login)
   }
   const saveFingerprints = (revisionId: string) => (): Promise<void> =>
@@ -81,7 +84,12 @@ export async function recordDeploy(
     if (stacks.variables.get(newest.revision.id, newest.document.variables) === null)
       await stacks.variables.save(newest.revision.id, source.env)
     const save = saveFingerprints(newest.revision.id)
-    return { undo: null, settle: (updates) => recordOutcome(() => {}, save, updates), onObject, onLogin }
+    return {
+      undo: null,
+      settle: (updates) => recordOutcome(() => {}, save, updates),
+      onObject,
+      onCredentialsChange,
+    }
   }
   const revision = await addRevision(
     stacks,
@@ -100,7 +108,7 @@ export async function recordDeploy(
         updates,
       ),
     onObject,
-    onLogin,
+    onCredentialsChange,
   }
 
   function undoOf(): Action | null {
@@ -113,8 +121,8 @@ export async function recordDeploy(
 }
 
 /**
- * Compares `source` with the files of the last deploy. The time of the Git fetch counts as a difference
- * only if that deploy was a rollback.
+ * Returns true if `source` matches the files of the last deploy. The time at which the files were fetched
+ * from Git is ignored, unless the last deploy was a rollback.
  */
 function isSameSource(history: readonly StoredRevision[], source: StackSource): boolean {
   const sources = history.map(({ document }) => document.source)
@@ -130,7 +138,10 @@ function isSameSource(history: readonly StoredRevision[], source: StackSource): 
   )
 }
 
-/** Also stores the revision's variables, and deletes the variables of pruned revisions. */
+/**
+ * Stores a revision and its variables. Adding a revision can evict the oldest revisions, whose variables are
+ * then deleted too.
+ */
 export async function addRevision(
   { revisions, variables }: Pick<StackTools, 'revisions' | 'variables'>,
   swarmId: string,
@@ -154,7 +165,8 @@ async function* recordOutcome(
       write(outcome, detail)
       await saveFingerprints()
     } catch {
-      // Saving fails if Swarmdeck is shutting down. After a restart, the revision's outcome is shown as `detached`.
+      // Ignore the error, which occurs if Swarmdeck is shutting down. On the next start, a revision without a
+      // saved outcome is shown as `detached`.
     }
   }
   try {

@@ -1,9 +1,9 @@
-// The Docker CLI updates every service on every deploy, even an unchanged service. Such an update reruns a
-// job, restarts exited tasks and resumes a paused update.
+// Predicts the effect of redeploying an unchanged service, as `docker stack deploy` always does. Such an
+// update reruns a job, restarts exited tasks or resumes a paused update.
 import { z } from 'zod'
 import { text, numberOrZero } from '../../core/docker/fieldSchemas.ts'
 
-/** From GET /services?status=true. */
+/** A service's status, as reported by GET /services?status=true. */
 export interface RuntimeStatus {
   /** How many times a job has run. Null if the service is not a job. */
   readonly runs: number | null

@@ -49,7 +49,7 @@ async function swarm(users: readonly string[], secrets = ['key', 'pin'], configs
   }
   let hasRemoved = false
   fake = await fakeEngine(({ method, path, query }) => {
-    // After removing networks, the step polls for them by ID.
+    // After deleting the networks, the removal polls until they are gone. Report them as gone immediately.
     if (method === 'GET' && query.has('filters') && hasRemoved) return { body: [] }
     if (method === 'GET') return { body: responses[path] ?? [] }
     if (users.length > 0 && /id-(?:key|front)$/.test(path)) {

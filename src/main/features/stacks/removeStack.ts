@@ -23,7 +23,7 @@ import { runSteps, type Step } from '../../core/actions/steps.ts'
 
 export type RemoveStackAction = ActionOf<'stack.remove'>
 
-/** Errors: `engine.notFound` if no object has the stack's label. */
+/** Throws `engine.notFound` if no service, network, secret or config has the stack's label. */
 export async function readRemoval(
   engine: Engine,
   { stack, volumes }: RemoveStackAction,
@@ -38,7 +38,10 @@ export async function readRemoval(
   return removal
 }
 
-/** Errors: `engine.notFound`. The operation fails with `engine.conflict` if an object is still in use. */
+/**
+ * Throws `engine.notFound` if the stack does not exist. If an object is still in use, the removal starts but
+ * later fails with `engine.conflict`.
+ */
 export async function removeStack(
   engine: Engine,
   action: RemoveStackAction,

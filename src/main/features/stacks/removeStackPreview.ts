@@ -8,7 +8,7 @@ import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
 import { readRemoval } from './removeStack.ts'
 
-/** Errors: `engine.notFound`. */
+/** Throws `engine.notFound` if the stack does not exist. */
 export async function removeStackPreview(
   engine: Engine,
   getState: () => Promise<ClusterState>,

@@ -6,7 +6,7 @@ import { runSteps } from '../../core/actions/steps.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
 import { removeNetworksStep, removeVolumesStep, type RemovalReport } from './removeSteps.ts'
 
-/** A service of another stack, scaled to zero, so no container holds its volume. */
+/** A service in another stack. It is scaled to zero, so Docker does not consider its volume to be in use. */
 const wiki = {
   ID: 'w',
   Spec: {
@@ -101,7 +101,7 @@ it('names a single volume in the step title', async () => {
   expect(last?.steps).toMatchObject([{ title: 'Remove volume stuck on node1', state: 'failed' }])
 })
 
-it('waits until the connected engine releases a network, so that its name can be reused', async () => {
+it('waits until the connected manager releases a network, so that its name can be reused', async () => {
   const left = [[{ Id: 'n1' }], [{ Id: 'n1' }], []]
   const engine = await fakeEngine(({ method }) =>
     method === 'DELETE' ? { status: 204, body: null } : { body: left.shift() ?? [] },

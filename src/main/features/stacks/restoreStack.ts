@@ -1,4 +1,5 @@
-// Rolls a stack back to an earlier revision. If the user has not reviewed a plan, a new plan is created.
+// Rolls a stack back to an earlier revision. It deploys the plan that the user reviewed, or creates a plan
+// if the action does not name one.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { PendingPlan } from './pendingPlans.ts'
@@ -11,7 +12,10 @@ import type { StackActionTools } from './stackActionTools.ts'
 
 export type RestoreAction = ActionOf<'stack.restore'>
 
-/** Errors: `stack.revisionNotFound`, `stack.planGone`, `stack.blocked`, or any planning or deploy error. */
+/**
+ * Throws `stack.revisionNotFound` if the revision does not exist, `stack.planGone` if the plan has expired,
+ * and `stack.blocked` if the plan has errors. Errors from planning and deploying are passed on.
+ */
 export async function restoreStack(
   engine: Engine,
   action: RestoreAction,
@@ -21,9 +25,10 @@ export async function restoreStack(
   const { plan, ...rest } = action
   const pending =
     plan === undefined
-      ? (await planRestore(engine, action, tools, await tools.clusterState(signal), signal)).held
+      ? (await planRestore(engine, action, tools, await tools.clusterState(signal), signal)).pendingPlan
       : tools.stacks.plans.get(plan, tools.connection.id, action.stack)
-  // A plan can be deployed only once, so omit its ID. Repeating the action then creates a new plan.
+  // Record the action without the plan ID. A plan can be deployed only once, so repeating the action must
+  // create a new plan.
   return deployPlan(engine, pending, rest, tools, signal)
 }
 
@@ -33,7 +38,7 @@ export const planRestore = (
   tools: StackActionTools,
   state: ClusterState,
   signal: AbortSignal,
-): Promise<{ readonly kept: StoredRevision; readonly held: PendingPlan }> =>
+): Promise<{ readonly targetRevision: StoredRevision; readonly pendingPlan: PendingPlan }> =>
   planRevision(
     { engine, state, logins: tools.logins, stacks: tools.stacks },
     { connectionId: tools.connection.id, stack, revision },

@@ -126,7 +126,7 @@ describe('revisions', () => {
     const { id } = revisionTable(db).add('w1', newRevision)
     expect(revisionTable(db).get(id)?.revision).toMatchObject({ outcome: 'detached' })
 
-    // The desktop app and the browser host may run side by side.
+    // Simulate a second Swarmdeck process. The desktop app and the web server can share one database.
     const first = revisionTable(db)
     const { id: other } = first.add('w1', newRevision)
     db.exec(`UPDATE stack_revisions SET document = json_set(document, '$.program', '1 another')`)
@@ -154,7 +154,8 @@ describe('revisions', () => {
       profiles: [],
     }
     expect(JSON.stringify(withoutSecrets(source, ['key.txt']))).not.toContain('hush')
-    // The submitted `kept` list is not stored, because it is rebuilt from the revision's secret files.
+    // `kept` lists the secret files that are sent without content. It is not stored, because the revision has
+    // its own list of secret files.
     expect(withoutSecrets({ ...source, kept: ['key.txt'] }, ['key.txt'])).not.toHaveProperty('kept')
   })
 })

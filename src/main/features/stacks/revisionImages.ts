@@ -16,7 +16,7 @@ const fingerprintOf = (image: string): string | undefined =>
  * Returns the images that a revision deployed, by service name. Unknown images are omitted. Older
  * Swarmdeck releases stored only a hash of each image reference. For those revisions, the image is found
  * by matching the hash against the service's image history.
- * @param uses the image history of all services
+ * @param imageHistory the image history of all services
  */
 export function findRevisionImages(
   { document }: StoredRevision,

@@ -28,9 +28,9 @@ interface Live {
   services?: Json[]
   secrets?: Json[]
   networks?: Json[]
-  /** The digest of web:1. Images are resolved only if this is set. */
+  /** The digest that the fake registry returns for web:1. If it is unset, the plan does not resolve images. */
   digest?: string
-  /** The image history of shop_web. */
+  /** The images that the shop_web service has run in the past. */
   used?: string[]
 }
 
@@ -81,10 +81,10 @@ async function setUpStack(live: Live = {}) {
   return {
     plan,
     stacks,
-    /** Simulates revisions from releases that did not store images. */
+    /** Simulates revisions from older Swarmdeck releases, which did not record the deployed images. */
     loseImages: () =>
       database.exec("UPDATE stack_revisions SET document = json_remove(document, '$.images')"),
-    /** Simulates a restart of a host that has no encrypted storage. */
+    /** Simulates restarting Swarmdeck on a computer without a keychain, which loses the saved variables. */
     loseVariables: () => sealed.clear(),
     back: async (revision: string, prune?: boolean) =>
       (
@@ -93,7 +93,7 @@ async function setUpStack(live: Live = {}) {
           { connectionId: 'c', stack: 'shop', revision, prune, resolveImage: resolves() },
           signal,
         )
-      ).held,
+      ).pendingPlan,
     /**
      * Records a successful deploy. Returns the revision's ID and a dump of the revisions table.
      * @param sent registry credentials by service ID
@@ -101,13 +101,13 @@ async function setUpStack(live: Live = {}) {
     deploy: async (source: StackSource, sent: Readonly<Record<string, string>> = {}) => {
       const pending = await plan(source)
       expect(pending.plan.findings.filter(({ severity }) => severity === 'error')).toEqual([])
-      const { settle, onObject, onLogin } = await recordDeploy(
+      const { settle, onObject, onCredentialsChange } = await recordDeploy(
         pending,
         { stacks, caller: { via: 'rest', user: 'ada' } },
         await readLiveSwarm(engine, signal),
       )
       for (const object of pending.objects) onObject(object, `id of ${object.name}`)
-      for (const [id, login] of Object.entries(sent)) onLogin(id, login)
+      for (const [id, login] of Object.entries(sent)) onCredentialsChange(id, login)
       for await (const _ of settle(converged())) continue
       const id = stacks.revisions.list('', 'shop')[0]?.revision.id ?? ''
       const written = JSON.stringify(database.prepare('SELECT * FROM stack_revisions').all())
@@ -161,7 +161,7 @@ it('stores re-entered variables with the current revision if the deploy changes 
 describe('rolling back after a tag has moved', () => {
   const [old, newer] = [`sha256:${'a'.repeat(64)}`, `sha256:${'b'.repeat(64)}`]
   const files = source({ 'stack.yml': web() })
-  /** Revision 1 ran `old`, and revision 2 runs `newer`. */
+  /** Deploys two revisions with the same tag. The tag points to the digest `old` first, and then to `newer`. */
   const moved = async () => {
     const swarm: Live = { digest: old }
     const stack = await setUpStack(swarm)

@@ -1,4 +1,4 @@
-// The `stack_revisions` table: the deploy history of each swarm and stack.
+// The `stack_revisions` table stores the deploy history of each stack. Each deploy adds a numbered revision.
 import { randomUUID } from 'node:crypto'
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
@@ -7,11 +7,11 @@ import { hasInstanceExited, createInstanceId } from '../../core/store/processIns
 import { withStoreErrors } from '../../core/store/database.ts'
 
 export const revisionDocument = z.object({
-  /** Excludes secret files, unreferenced files and the values of `env`. */
+  /** The stack's files, without secret files, unreferenced files and variable values. */
   source: stackSource,
   /** Paths of the files that were omitted because they contain secrets. */
   secretFiles: z.array(z.string()),
-  /** Names only. The values are stored encrypted. */
+  /** The names of the variables. Their values are encrypted and stored separately. */
   variables: z.array(z.string()),
   plan: stackPlan.nullable(),
   digests: z.record(z.string(), z.record(z.string(), z.string())),
@@ -22,7 +22,7 @@ export const revisionDocument = z.object({
   removed: z.number().int(),
 })
 export type RevisionDocument = z.infer<typeof revisionDocument>
-/** `program` identifies the deploying process. It is empty in revisions from older releases. */
+/** `program` identifies the Swarmdeck process that ran the deploy. Older releases did not record it. */
 const storedDocument = revisionDocument.extend({ program: z.string().default('') })
 export type StoredRevision = { readonly revision: StackRevision; readonly document: RevisionDocument }
 export type Outcome = StackRevision['outcome']
@@ -34,12 +34,13 @@ export interface RevisionTable {
   /** The newest revision of each stack. */
   newest(swarmId: string): NewestRevision[]
   get(id: string): StoredRevision | null
-  /** Assigns the next revision number. */
+  /** Adds a revision with the stack's next number. If the stack exceeds its limit, the oldest is deleted. */
   add(swarmId: string, input: NewRevision): StackRevision
   /**
    * Imports a revision from another Swarmdeck instance and keeps its ID. If the stack already has revisions,
    * the imported revision gets a new number.
-   * @returns the IDs of pruned revisions, or null if nothing was added because the stack has a newer revision
+   * @returns the IDs of old revisions that were deleted to make room. Returns null if the import was skipped
+   * because the stack already has a newer revision.
    */
   adopt(swarmId: string, input: StoredRevision): string[] | null
   settle(id: string, outcome: Outcome, detail: string): void
@@ -67,10 +68,13 @@ const row = z.object({
 })
 const columns = 'id, stack, number, at, who, via, outcome, detail, document'
 
-/** Reported for a running deploy whose process has exited. */
+/** The outcome to report if a revision is still marked as running but its Swarmdeck process has exited. */
 const interrupted = { outcome: 'detached', detail: 'Swarmdeck exited during the deploy' } as const
 
-/** @param isAlive checks a PID, because another Swarmdeck process may be using the same database */
+/**
+ * @param isAlive tests whether a process is running. Several Swarmdeck processes can share the database, so an
+ * unfinished deploy may belong to another process.
+ */
 export function revisionTable(database: DatabaseSync, isAlive?: (pid: number) => boolean): RevisionTable {
   const currentProcess = createInstanceId()
   const read = (input: unknown): StoredRevision => {
@@ -112,7 +116,7 @@ export function revisionTable(database: DatabaseSync, isAlive?: (pid: number) =>
     newest: (swarmId) =>
       withStoreErrors('read the revisions', () =>
         database
-          // With MAX, SQLite takes the other columns from the same row.
+          // SQLite returns the non-aggregated columns from the row that has the MAX value.
           .prepare(
             'SELECT stack, MAX(number) AS number, at, who FROM stack_revisions WHERE swarm_id = ? GROUP BY stack',
           )

@@ -7,7 +7,7 @@ import type { StackTools } from './stackTools.ts'
 
 export type StackStores = Pick<StackTools, 'revisions' | 'variables' | 'marks'>
 
-/** The result contains secrets. Send it only over the connection to the other Swarmdeck. */
+/** The result contains unencrypted secrets. Only send it to the Swarmdeck instance that imports it. */
 export const exportRevision = (
   { revision, document }: StoredRevision,
   { variables, marks }: StackStores,
@@ -20,8 +20,9 @@ export const exportRevision = (
 
 /**
  * Imports each revision that is newer than the latest local revision of its stack. Existing revisions
- * never change. Returns the number of revisions added. Errors: `input.invalid`, `store.failed`.
- * @param incoming oldest first
+ * never change. Returns the number of revisions added. Throws `input.invalid` if a revision cannot be parsed,
+ * and `store.failed` on a database error.
+ * @param incoming the revisions to import, oldest first
  */
 export async function importRevisions(
   { revisions, variables, marks }: StackStores,
@@ -40,7 +41,7 @@ export async function importRevisions(
         },
       )
     if (revisions.get(revision.id) !== null) continue
-    // Store the secrets first, because a rule may deploy the revision as soon as it exists.
+    // Store the variables first, because an automation rule may deploy the revision as soon as it exists.
     await variables.save(revision.id, rest.variables)
     await marks.save(revision.id, rest.marks)
     const dropped = revisions.adopt(swarmId, { revision, document })

@@ -82,7 +82,10 @@ const listedService = z.looseObject({
 })
 type ListedService = z.output<typeof listedService>
 
-/** Reads the raw API, because `docker service inspect` fills in defaults. Not every lab host has curl. */
+/**
+ * Reads the specs from the API, because `docker service inspect` fills in default values. The request uses
+ * `docker system dial-stdio`, because some test nodes do not have curl.
+ */
 function services(): ListedService[] {
   const request = String.raw`GET /v1.41/services HTTP/1.0\r\nHost: engine\r\n\r\n`
   const response = labScript('exec', 'node1', 'sh', '-c', `printf '${request}' | docker system dial-stdio`)

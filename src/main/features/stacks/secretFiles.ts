@@ -8,7 +8,7 @@ import { dotEnvOf } from '../../core/compose/load/loadFiles.ts'
 import { cleanPath } from '../../core/compose/load/paths.ts'
 import { mayBeSecret } from '../../../shared/access/mayBeSecret.ts'
 
-/** Returns the paths of files that secrets are read from. Never includes a Compose file. */
+/** Returns the paths of the files that provide the content of secrets. Compose files are never included. */
 export function secretFilesOf({ read }: ComposeFile, source: StackSource): string[] {
   const compose = new Set(source.compose.map(cleanPath))
   const allPaths = [...source.files.map(({ path }) => path), ...(source.kept ?? [])]
@@ -18,10 +18,9 @@ export function secretFilesOf({ read }: ComposeFile, source: StackSource): strin
 }
 
 /**
- * Prepares stack files for storage by dropping the files that only secrets use. Unreferenced files are
- * dropped too, because they may hold a secret that is now declared external. In the result, `kept` lists
- * the paths of the dropped secret files.
- * The caller must encrypt `env` before storing it.
+ * Prepares stack files for storage by removing the files that contain secrets. Their paths are listed in the
+ * result's `kept` field. Unreferenced files are removed too, because such a file may be left over from a
+ * secret that is now external. The caller must encrypt the result's `env` before storing it.
  */
 export function toStoredSource(source: StackSource, file: ComposeFile): StackSource {
   const secretPaths = secretFilesOf(file, source)
@@ -36,9 +35,10 @@ export function toStoredSource(source: StackSource, file: ComposeFile): StackSou
         .map((each) => textOf(each).trimEnd()),
     )
   const [secrets, unreferenced] = [contents(true), contents(false)]
-  // A variable's value may match the content of an unreferenced file. Such a value counts as secret only if
-  // the variable's name suggests a secret.
-  // A multiline value is always treated as a private key.
+  // A value in .env counts as secret in any of these cases:
+  // - It spans several lines, so it may be a private key.
+  // - It equals the content of a secret file.
+  // - It equals the content of an unreferenced file, and the variable's name suggests a secret.
   const isSecret = (name: string, value: string): boolean =>
     value !== '' &&
     (value.includes('\n') || secrets.has(value) || (unreferenced.has(value) && mayBeSecret(name)))
@@ -46,7 +46,7 @@ export function toStoredSource(source: StackSource, file: ComposeFile): StackSou
     .filter(isStored)
     .map((each) => (each === dotEnv ? redactDotEnv(each, dotEnvOf(source), isSecret) : each))
   const stored = { ...source, files, kept: secretPaths }
-  // Values removed from .env move to `env` if the files use them.
+  // If the stack uses a value that was removed from .env, keep the value in `env`, which is stored encrypted.
   const remaining = dotEnvOf(stored)
   const isEnvFile = dotEnv !== undefined && file.read.byOthers.has(cleanPath(dotEnv.path))
   const redactedVariables = [...dotEnvOf(source)].filter(
@@ -63,8 +63,8 @@ export function withoutSecrets(source: StackSource, secretFiles: readonly string
 const textOf = (file: StackFile): string => Buffer.from(bytesOf(file)).toString()
 
 /**
- * Replaces `NAME=secret` with `NAME` in `.env`, so that the stored file does not expose secrets that come
- * from variables. In `.env` or an env_file, a name without a value takes its value from the environment.
+ * Replaces `NAME=secret` with `NAME` in `.env`, so that the stored file contains no secret. The file remains
+ * valid, because Compose reads a name without a value from the environment.
  */
 function redactDotEnv(
   file: StackFile,
@@ -73,7 +73,7 @@ function redactDotEnv(
 ): StackFile {
   const text = textOf(file)
   const statements: string[] = []
-  // A quoted value can span several lines.
+  // Parse statement by statement instead of line by line, because a quoted value can span several lines.
   for (let offset = 0; offset <= text.length;) {
     const { end } = parseEnvStatement(
       text,

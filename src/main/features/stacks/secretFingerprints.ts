@@ -2,10 +2,10 @@
 // stores an encrypted, salted hash for each secret ID.
 import { createHmac, randomBytes } from 'node:crypto'
 
-/** Keyed by secret ID, or by service ID for registry credentials. */
+/** Each key is either a secret's ID, or the ID of a service whose registry credentials were fingerprinted. */
 export type SecretFingerprints = Readonly<Record<string, string>>
 
-/** @param data in base64, as sent to Docker */
+/** @param data the base64-encoded value, as it is sent to Docker */
 export const createFingerprint = (data: string, salt = randomBytes(16).toString('base64url')): string =>
   `${salt}.${createHmac('sha256', salt).update(data).digest('base64url')}`
 

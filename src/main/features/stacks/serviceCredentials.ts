@@ -1,4 +1,4 @@
-// Decides whether a deploy sends Swarmdeck's registry credentials or lets a service keep its own.
+// Decides whether a deploy replaces a service's registry credentials with the credentials saved in Swarmdeck.
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
 import { getRegistryAuthSource, type RegistryAuthSource } from '../registries/index.ts'
@@ -7,13 +7,14 @@ import type { LiveService } from './liveStack.ts'
 import type { LookedUpImage } from './lookUpImages.ts'
 
 /**
- * Returns true if the service should keep its current registry credentials. They may be newer than
- * Swarmdeck's, for example if CI set them. Swarmdeck sends its saved credentials only in these cases:
- * - The registry has just accepted them.
- * - The image repository changes.
+ * Returns true if the service should keep its current registry credentials, which may be newer than the
+ * credentials saved in Swarmdeck (for example, if CI set them). The saved credentials are never sent if the
+ * registry rejected them. Otherwise, they are sent in these cases:
+ * - The registry accepted them during the image lookup.
+ * - The image comes from a different repository than before.
  * - The service is new.
  * @param image the image that will be deployed
- * @param found null if the image was not looked up
+ * @param lookup the result of the registry lookup, or null if the image was not looked up
  */
 export function keepsCredentials(
   live: LiveService | null,
@@ -29,8 +30,8 @@ export function keepsCredentials(
 }
 
 /**
- * If an update has no registry credentials, Docker reuses them from the current or the previous spec. This
- * selects which spec to use.
+ * If an update sends no registry credentials, Docker can reuse the credentials from the service's current or
+ * previous spec. Returns which spec to use, or null if neither uses the new image's registry.
  */
 export const getCredentialSource = (
   { spec, imageBefore = '' }: LiveService,

@@ -1,5 +1,5 @@
-// Finds the manual changes made since a stack's last deploy. Each changed field has its current value and
-// its deployed value.
+// Finds drift: manual changes to a stack's services since the last deploy. For each changed field, the
+// result includes the current value and the deployed value.
 import type { ServiceDrift, StackSource } from '../../../shared/model/stack.ts'
 import { canonicalizeSpec, digestsOf, serviceFields, type Fields } from '../services/index.ts'
 import { loadStackRequests } from './compareRevisions.ts'
@@ -19,7 +19,7 @@ export function findStackDrift(
   const sources = new Map(
     [...new Set([...liveRevisions.services.values()].map(({ deployedBy }) => deployedBy))].map((revision) => {
       const source = sourceOf(revision)
-      return [revision, source === null ? null : { source, asked: loadStackRequests(source, stack) }]
+      return [revision, source === null ? null : { source, requests: loadStackRequests(source, stack) }]
     }),
   )
   const values = findSecretValues([...sources.values()].flatMap((each) => each?.source ?? []))
@@ -30,14 +30,15 @@ export function findStackDrift(
     const liveFields = serviceFields(canonicalizeSpec(service.spec, names))
     const spec = sources
       .get(found.deployedBy)
-      ?.asked?.services.find(({ name }) => name === service.name)?.spec
+      ?.requests?.services.find(({ name }) => name === service.name)?.spec
     const deployedFields: Fields =
       spec === undefined ? new Map() : serviceFields(canonicalizeSpec(spec, names))
     const digests = digestsOf(deployedFields)
     const fields = found.drift.map((name) => ({
       name,
       now: liveFields.get(name)?.shown ?? null,
-      // Values added at deploy time, such as an image digest, cannot be recovered from the file.
+      // The deployed value is rebuilt from the revision's files. If its hash does not match, the deploy had
+      // modified the value (for example, by adding an image digest), so the value is unknown.
       after: digests[name] === deployed[name] ? (deployedFields.get(name)?.shown ?? null) : null,
       drift: true,
     }))

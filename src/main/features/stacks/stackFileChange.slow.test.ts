@@ -1,4 +1,4 @@
-// An end-to-end test on the demo engine, which is slow to report an update as complete.
+// This end-to-end test is slow because the simulated Docker engine takes time to complete a service update.
 import { expect, test, vi } from 'vitest'
 import { action } from '../../../shared/actions/index.ts'
 import { testApp } from '../../../testing/appFixture.ts'

@@ -45,7 +45,7 @@ export interface FileChange {
 }
 
 interface SourceChange extends FileChange {
-  /** The revision's variables plus any that this change adds. Never include them in a preview. */
+  /** The revision's variables, plus any that this change adds. Keep these secrets out of previews. */
   readonly env: Readonly<Record<string, string>>
 }
 
@@ -58,7 +58,7 @@ interface PreparedChange extends SourceChange {
 
 const imageLabel = 'deploy.labels.com.docker.stack.image'
 
-/** Applies the change to the files of the last deploy, or returns an error that explains why it cannot. */
+/** Applies a service change to a copy of the last deploy's files. If that is not possible, returns an error. */
 export async function prepareStackFileChange(
   context: ActionContext<StackActionTools>,
   specs: readonly [RawSpec, RawSpec],
@@ -86,8 +86,8 @@ async function prepareChange(
       `${stack} was not deployed from this Swarmdeck instance, so its file is not available.`,
     )
   const { number, outcome } = from.revision
-  // Do not edit the files of a failed stack deploy. A revision without a plan comes from updating a single
-  // service, and its files can be edited even if that update failed.
+  // The files of a failed stack deploy do not describe the running stack, so do not edit them. Revisions from
+  // single-service updates, which have no plan, are exempt.
   if (from.document.plan !== null && /^(?:failed|rolledBack|stopped)$/.test(outcome))
     throw fileUnchangedError(`Revision ${number} of ${stack} did not finish deploying.`)
   const source = getRevisionSource(from, tools.stacks)
@@ -98,7 +98,10 @@ async function prepareChange(
   return { ...applyChangeToFile(source, live, [before, after]), from, swarmId, networks }
 }
 
-/** Returns the network share passwords that the edited file refers to, by variable name. Errors: `stack.fileUnchanged`. */
+/**
+ * An edit that adds a network share refers to the share's password through a variable. Returns the values of
+ * these new variables. Throws `stack.fileUnchanged` if a password is missing or its variable is already in use.
+ */
 function sharePasswords(stack: string, spec: RawSpec, { now, after }: FileChange): Record<string, string> {
   return Object.fromEntries(
     listOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Mounts')).flatMap((mount) => {
@@ -116,7 +119,10 @@ function sharePasswords(stack: string, spec: RawSpec, { now, after }: FileChange
   )
 }
 
-/** Saves the changed files as a new revision. The result of the service update becomes the revision's outcome. */
+/**
+ * Saves the changed files as a new revision. The returned `onEnd` callback records the result of the service
+ * update as the revision's outcome.
+ */
 export async function saveChangedFile(
   { from, swarmId, networks, env, path, after: text }: PreparedChange,
   { stacks, caller }: Pick<StackActionTools, 'stacks' | 'caller'>,
@@ -126,13 +132,13 @@ export async function saveChangedFile(
   const [previous, next] = [before, after].map((spec) =>
     digestsOf(serviceFields(canonicalizeSpec(spec, networks))),
   )
-  const own = new Map(Object.entries(document.digests[after.Name] ?? {}))
-  // Update only the changed fields, so that earlier manual changes still count as drift.
+  const fieldDigests = new Map(Object.entries(document.digests[after.Name] ?? {}))
+  // Update the hashes of only the changed fields, so that earlier manual changes still count as drift.
   for (const field of new Set([...Object.keys(previous ?? {}), ...Object.keys(next ?? {})])) {
     const now = next?.[field]
     if (now === previous?.[field]) continue
-    if (now === undefined) own.delete(field)
-    else own.set(field, now)
+    if (now === undefined) fieldDigests.delete(field)
+    else fieldDigests.set(field, now)
   }
   const files = document.source.files.map((file) => (file.path === path ? { ...file, text } : file))
   const added: StackRevision = await addRevision(
@@ -147,7 +153,7 @@ export async function saveChangedFile(
         source: { ...document.source, files },
         variables: Object.keys(env),
         plan: null,
-        digests: { ...document.digests, [after.Name]: Object.fromEntries(own) },
+        digests: { ...document.digests, [after.Name]: Object.fromEntries(fieldDigests) },
         images: { ...document.images, [after.Name]: imageOf(after) },
         created: 0,
         updated: 1,
@@ -160,7 +166,7 @@ export async function saveChangedFile(
   return { onEnd: (state, detail) => stacks.revisions.settle(added.id, outcomeOf(state), detail) }
 }
 
-/** Returns the edited file without saving it. Errors: `stack.fileUnchanged`. */
+/** Returns the edited file without saving it. Throws `stack.fileUnchanged` if it cannot be edited safely. */
 export function applyChangeToFile(
   source: StackSource,
   live: LiveStack,
@@ -181,7 +187,7 @@ export function applyChangeToFile(
     return new YamlFile('', exportStack({ ...live, services }).source.files[0]?.text ?? '').root
   })
   const [previous, next] = written.map((root) => root ?? new YAMLMap())
-  // Later Compose files override earlier ones.
+  // Edit the last Compose file that defines the service, because later files override earlier files.
   for (const { path, text } of source.compose
     .toReversed()
     .flatMap((each) => source.files.filter((file) => file.path === each && file.encoding === 'utf8'))) {
@@ -211,7 +217,7 @@ export function applyChangeToFile(
 }
 
 /**
- * Restores the original spacing of unchanged lines.
+ * The YAML library normalizes spacing when it prints a file. This restores the spacing of unchanged lines.
  * @param reformatted the file as the YAML library prints it without any change
  */
 function restoreSpacing(text: string, reformatted: string, after: string): string {
@@ -239,12 +245,15 @@ const isNode = (value: unknown): value is Node => isScalar(value) || isMap(value
 const isSame = (one: unknown, other: unknown): boolean =>
   JSON.stringify(plainOf(one)) === JSON.stringify(plainOf(other))
 
-/** Returns the value of a key. A value from an alias or merge key is first copied into the mapping. */
+/**
+ * Returns the value of a key. A value that comes from a YAML alias or merge key is first copied into the
+ * mapping, so that editing it does not affect other services.
+ */
 function inlineValue(file: YamlFile, map: YAMLMap, key: string): unknown {
-  const own = pairOf(map, key)
-  if (own !== undefined) {
-    if (isAlias(own.value)) own.value = file.expand(own.value)
-    return own.value
+  const pair = pairOf(map, key)
+  if (pair !== undefined) {
+    if (isAlias(pair.value)) pair.value = file.expand(pair.value)
+    return pair.value
   }
   const expanded = hasKey(map, '<<') ? file.expand(map) : null
   const inherited = isMap(expanded) ? valueOf(expanded, key) : undefined
@@ -279,7 +288,7 @@ function applyMapDiff(file: YamlFile, own: YAMLMap, previous: YAMLMap, next: YAM
       assertNoVariable(key, existing)
       if (!isNode(after)) dropKey(own, key)
       else if (isScalar(existing) && isScalar(after)) {
-        // Change the node in place to preserve its comment and quotes.
+        // Change the YAML node in place to preserve its comment and quotes.
         existing.value = after.value
         if (existing.type?.startsWith('QUOTE') !== true) existing.type = after.type
       } else setKey(own, key, after)
@@ -308,7 +317,7 @@ function applyPairDiff(items: unknown[], previous: YAMLMap, next: YAMLMap): void
   }
 }
 
-/** Compares mounts by container path, which is unique regardless of the mount syntax. */
+/** Compares mounts by their path in the container, so that the short and long mount syntaxes can match. */
 function isSameTarget(one: unknown, other: unknown): boolean {
   const [first, second] = [one, other].map((mount) =>
     isMap(mount) ? textOf(valueOf(mount, 'target')) : textOf(mount)?.split(':').slice(0, 2).at(-1),
@@ -331,7 +340,10 @@ function applyListDiff(
   items.push(...added)
 }
 
-/** Never overwrite a variable reference: the variable may be a password, or be used in several places. */
+/**
+ * Throws if the value refers to a variable. The reference must not be overwritten, because the variable may
+ * hold a password or be used elsewhere in the file.
+ */
 function assertNoVariable(key: string, node: unknown): void {
   const [, name = ''] = /(?<!\$)(?:\$\$)*\$\{?([A-Za-z_]\w*)/.exec(JSON.stringify(plainOf(node)) ?? '') ?? []
   if (name !== '')

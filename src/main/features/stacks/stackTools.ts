@@ -37,9 +37,9 @@ export interface VariableStore {
   get(revisionId: string, names: readonly string[]): Readonly<Record<string, string>> | null
 }
 
-/** Secret fingerprints are stored encrypted with a revision's variables. Both are deleted together. */
+/** Stores the fingerprints of a revision's secrets, encrypted. `VariableStore.forget` deletes them too. */
 export interface FingerprintStore {
-  /** Merges with the revision's existing fingerprints. */
+  /** Adds the fingerprints to any that the revision already has. */
   save(revisionId: string, marks: SecretFingerprints): Promise<void>
   /** Returns an empty object if none are stored. */
   get(revisionId: string): SecretFingerprints

@@ -246,7 +246,7 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
       code: 'engine.conflict',
       message: expect.stringMatching(/labst_web.*environment\.BY/),
     })
-    // The plan is valid again once the change is reverted, although the service's version has changed.
+    // Reverting the manual change makes the plan valid again, even though the service's version has increased.
     docker('service', 'update', '--detach', '--env-rm', 'BY', 'labst_web')
     const done = await lab.runToEnd({ kind: 'stack.deploy', stack, plan: result.id })
     expect(done.state, formatOperation(done)).toBe('converged')
@@ -268,7 +268,7 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
       code: 'stack.blocked',
     })
 
-    // Docker never returns a secret's value, but Swarmdeck recognizes the secrets that it deployed.
+    // Docker never returns a secret's value. Swarmdeck detects the change with a fingerprint from the deploy.
     const known = await plan(stackFile(), { files: { 'key.txt': 'another' } })
     expect(known.findings[0]).toMatchObject({ code: 'plan.dataChanged', newName: { name: 'labst_key_v2' } })
 
@@ -382,7 +382,7 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
       node: dockerOn(node, 'info', '--format', '{{.Swarm.NodeID}}'),
       name: 'labst_data',
     }))
-    // The preview counts tasks in the live cluster state, which lags slightly.
+    // Retry, because the preview counts tasks from the cached cluster state, which lags slightly.
     await eventually(async () => {
       const result = await lab.preview({ kind: 'stack.remove', stack, volumes })
       expect(result.typedName).toBe(stack)
@@ -490,7 +490,7 @@ networks:
   })
 })
 
-/** Applies the defaults of the contract's schema. */
+/** Fills in the default values that the API's input schema would normally add. */
 const withDefaults = (input: StackSourceInput) => ({
   env: {},
   profiles: [],

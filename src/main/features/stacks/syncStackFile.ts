@@ -1,4 +1,5 @@
-// Updates a stack's file when one of its services is changed, so that the next deploy does not revert the change.
+// When the user changes a service, this module updates the stack's Compose file to match. Otherwise, the next
+// deploy of the stack would revert the change.
 import { AppError } from '../../../shared/errors.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
 import { consequence } from '../../core/actions/consequence.ts'
@@ -22,7 +23,7 @@ const defaultStaleWarning: StaleFileWarning = (stack) => [
   'The next deploy of the stack will revert this change.',
 ]
 
-/** Adds the effect on the stack's file to a preview. */
+/** Extends the preview of a service change to show whether the stack's Compose file is updated too. */
 async function preview(
   context: ActionContext<StackActionTools>,
   request: StackFileRequest,
@@ -70,8 +71,8 @@ export function withFileChange(
 }
 
 /**
- * If requested, prepares the file change before the service is updated.
- * @returns a function that saves the file after the update, and reports failures as warnings
+ * Call this before updating the service. It prepares the file change if the user chose to update the file.
+ * @returns a function to call after the update. It saves the file, and returns a warning if that fails.
  */
 async function prepareSave(
   context: ActionContext<StackActionTools>,

@@ -1,4 +1,5 @@
-// Checks that a real swarm accepts every built-in template, with lab images in place of the real ones.
+// Checks that a real swarm accepts every built-in template. The test swarm cannot pull the real images, so
+// they are replaced with a test image from its local registry.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { hasLab } from '../../../testing/lab/labMachines.ts'
 import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
@@ -56,7 +57,8 @@ describe.skipIf(!hasLab)('templates, on the lab', () => {
     },
   )
 
-  // The test image serves only / on port 80, so Audiobookshelf (/healthcheck) and Uptime Kuma (port 3001) fail.
+  // The test image responds only at / on port 80. Audiobookshelf expects /healthcheck and Uptime Kuma expects
+  // port 3001, so these two templates must be reported as failing.
   it.each([
     ['vaultwarden', 'works', 120_000],
     ['audiobookshelf', 'notHealthy', 15_000],

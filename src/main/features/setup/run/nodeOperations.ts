@@ -11,11 +11,11 @@ import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 const POLL_INTERVAL_MS = 200
 const RETRY_TIMEOUT_MS = 20_000
 
-/** Docker fails this request while the managers are reconnecting, for example after one restarts. */
+/** Retries because Docker cannot list nodes while the managers are reconnecting, such as after a restart. */
 export const listNodesWithRetry = (engine: Engine, signal: AbortSignal): Promise<SwarmNode[]> =>
   retryDuringElection(() => listNodes(engine, signal), signal, RETRY_TIMEOUT_MS)
 
-/** Polls the nodes until `select` returns a non-null value. Throws `timeout`. */
+/** Polls the node list until `select` returns a non-null value. Throws `timeout` if that takes too long. */
 export async function waitForNodes<T>(
   engine: Engine,
   select: (nodes: readonly SwarmNode[]) => T | null,

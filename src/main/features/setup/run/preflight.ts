@@ -36,8 +36,9 @@ export const preflight: StepHandler = {
 }
 
 /**
- * When a setup is resumed, this returns null for an unreachable server, so that the other servers can
- * continue. The server later fails its join step or the network test, and the user can then skip it.
+ * Returns the server's swarm membership, or throws if the server is in another swarm.
+ * An unreachable server normally throws too. In a resumed setup, the result is null instead, so that the
+ * other servers can continue. The unreachable server fails in a later step, where the user can skip it.
  */
 async function checkMachine(context: RunContext, machine: MachineSpec): Promise<SwarmMembership | null> {
   const { spec, wasStarted } = context
@@ -68,7 +69,7 @@ async function checkMachine(context: RunContext, machine: MachineSpec): Promise<
   return membership
 }
 
-/** Verifies that the swarm has a leader, and records its managers. */
+/** Verifies that the connection still points to the same swarm, and records the node IDs of its managers. */
 async function checkExistingSwarm(context: RunContext): Promise<void> {
   const engine: Engine = await context.tools.connectedEngine(context.signal)
   const membership = await readMembership(engine, context.signal)

@@ -1,4 +1,4 @@
-// Applies a selected fix to a server before it joins, and logs the output.
+// The setup step that applies a fix that the user selected, such as installing Docker, to one server.
 import { AppError } from '../../../../shared/errors.ts'
 import type { MachineFacts, Repair } from '../../../../shared/model/setup.ts'
 import type { StepHandler } from './stepHandler.ts'

@@ -1,5 +1,6 @@
-// Recovers quorum if the second manager was interrupted while joining. The first manager may still count
-// it as a Raft member (seen with Docker 20.10). The only fix is to force a new cluster.
+// Recovers quorum after the second manager of a new swarm was interrupted while joining. The first manager
+// may still count the second as a Raft member (seen with Docker 20.10), and then cannot elect a leader
+// alone. The only fix is `docker swarm init --force-new-cluster`.
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { startNewCluster, waitForLeadership } from '../../cluster/index.ts'
@@ -17,7 +18,7 @@ const POLL_INTERVAL_MS = 1000
  * while the second manager joins a new swarm. Recovery is needed in either of these cases:
  * - The first manager still lists the second manager.
  * - The swarm elects no leader within the election timeout.
- * @returns a suffix for the step's result, or an empty string if no recovery was needed
+ * @returns text to append to the step's result message, or an empty string if no recovery was needed
  */
 export async function recoverPartialJoin(
   context: RunContext,
@@ -46,8 +47,8 @@ export async function recoverPartialJoin(
 }
 
 /**
- * Returns the swarm's only other manager if `machine` is retrying to join as a manager. Otherwise, returns
- * null.
+ * Returns the first manager of a new swarm if `machine` is making another attempt to become the second
+ * manager. Returns null in all other cases.
  */
 function findOnlyManager({ spec, isRetry }: RunContext, machine: MachineSpec): MachineSpec | null {
   if (spec.kind !== 'new' || !isRetry || machine.role !== 'manager') return null

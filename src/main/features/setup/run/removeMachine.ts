@@ -47,7 +47,9 @@ export const removeMachine: StepHandler = {
 const DRAIN_TIMEOUT_MS = 60_000
 const POLL_INTERVAL_MS = 300
 
-/** Moves away any tasks that the node received after joining. Skips nodes that are not ready. */
+/**
+ * Drains the node and waits for its tasks to move to other nodes. Does nothing if the node is not ready.
+ */
 async function drainNode(
   { report, signal }: Pick<RunContext, 'report' | 'signal'>,
   manager: Engine,
@@ -70,9 +72,9 @@ const service = z.object({ Spec: z.object({ Name: text, Labels: labelMap }) })
 const USAGE_CHECK_TIMEOUT_MS = 10_000
 
 /**
- * Runs before any server is removed. If the swarm existed before the setup, this step cleans up after the
- * network test. If the setup created the swarm, the step throws `engine.conflict` when the swarm is in
- * use.
+ * The first step of an undo, which runs before any server is removed.
+ * - If the swarm existed before the setup, the step only removes services left over from the network test.
+ * - If the setup created the swarm, the step throws `engine.conflict` if other services or nodes were added.
  */
 export const checkSwarmUsage: StepHandler = {
   timeoutMs: 60_000,
@@ -94,7 +96,7 @@ export const checkSwarmUsage: StepHandler = {
       ])
       names = parseList(raw, 'the services')
         .map((each) => parseRecord(service, each, 'a service').Spec)
-        // Earlier releases could also create a sample service.
+        // Ignore the setup's own services: the network test, and the sample service from earlier releases.
         .filter(({ Labels }) => ![Labels[verifyLabel], Labels[setupLabel]].includes(spec.setupId))
         .map(({ Name }) => Name)
       const addedNodeIds = new Set(Object.values(spec.nodeIds))

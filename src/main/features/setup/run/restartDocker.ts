@@ -1,4 +1,4 @@
-// Restarts Docker on servers whose overlay networking is broken, because nothing else fixes it. See verify.ts.
+// Restarts Docker on servers whose overlay networking is broken, because nothing else fixes it.
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
@@ -24,10 +24,10 @@ import type { RunContext } from './stepHandler.ts'
 export const READY_TIMEOUT_MS = 15_000
 export const notReadyHint = 'Check that these servers are running and can reach the managers, then try again.'
 
-/** Extra time that the verify step allows for all restarts together. */
+/** Added to the timeout of the network test step to leave time for restarting Docker on the servers. */
 export const RESTART_BUDGET_MS = 180_000
 
-/** The limit for one restart, including unlocking. */
+/** Timeout for restarting Docker on one server, including unlocking the node afterward. */
 const RESTART_TIMEOUT_MS = 5 * 60_000
 
 const container = z.object({ Labels: z.record(z.string(), z.string()).nullish() })
@@ -35,7 +35,7 @@ const container = z.object({ Labels: z.record(z.string(), z.string()).nullish() 
 /**
  * Restarts Docker on every server that cannot create overlay networks. Servers that cannot be restarted are
  * skipped, and the overlay test reports them.
- * @returns a suffix for the step's result, or an empty string if nothing was restarted
+ * @returns text to append to the step's result message, or an empty string if nothing was restarted
  */
 export async function repairOverlayNetworking(context: RunContext): Promise<string> {
   const { spec, tools, signal } = context
@@ -74,7 +74,7 @@ async function restartUntilHealthy(context: RunContext, machine: MachineSpec): P
   const { signal, tools } = context
   const { id, name, role } = machine
   for (let restartCount = 1; ; restartCount += 1) {
-    // With autolock on, a manager is locked after a restart. Make sure that the unlock key can be read before stopping Docker.
+    // With autolock on, a manager is locked after a restart, so read the unlock key before stopping Docker.
     const key = role === 'manager' ? await readUnlockKey(await managerEngine(context), signal) : ''
     let nodeInfo: RaftMachine
     try {
@@ -103,8 +103,8 @@ async function restartUntilHealthy(context: RunContext, machine: MachineSpec): P
 }
 
 /**
- * Throws `engine.conflict` if restarting Docker would stop standalone containers. Also throws if it would
- * stop tasks in a swarm that is in use.
+ * Collects the information that is needed to restart Docker on the server. Throws `engine.conflict` if the
+ * restart would stop running containers. Swarm tasks are exempt if `mayStopTasks` is set.
  */
 async function inspectForRestart(
   { tools, signal, mayStopTasks }: RunContext,

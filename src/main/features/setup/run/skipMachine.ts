@@ -18,7 +18,8 @@ export const skipMachine: StepHandler = {
   run: async (context) => {
     const machine = machineOf(context)
     const nodeId = context.spec.nodeIds[machine.id] ?? (await readNodeId(context, machine))
-    // Remove a manager from the node list before it leaves. If it leaves as a Raft member, the swarm can lose quorum.
+    // A manager must be demoted and removed before it leaves. Otherwise, the other managers still count it
+    // as a Raft member, and the swarm can lose quorum.
     if (machine.role === 'manager') await removeFromSwarm(context, machine, nodeId)
     const hintSuffix = await leave(context, machine).then(
       () => '',
@@ -35,7 +36,10 @@ export const skipMachine: StepHandler = {
   },
 }
 
-/** Recovers the node ID if the join response was lost. Returns null if the server is unreachable. */
+/**
+ * Reads the node ID from the server itself, in case the response to the join request was lost. Returns null
+ * if the server is unreachable or is not in this setup's swarm.
+ */
 export async function readNodeId(context: RunContext, machine: MachineSpec): Promise<string | null> {
   try {
     const membership = await readMembership(await engineOf(context, machine), context.signal)
@@ -47,10 +51,10 @@ export async function readNodeId(context: RunContext, machine: MachineSpec): Pro
 }
 
 /**
- * Removes the server from the swarm's node list. If the second manager has left the swarm without quorum,
- * this forces a new cluster on the first manager. Throws `swarm.quorumAtRisk` if a manager cannot be
- * removed.
- * @param nodeId null if unknown
+ * Removes the server from the swarm's node list. If the server's failed join as the second manager cost the
+ * swarm its quorum, the quorum is recovered first. Throws `swarm.quorumAtRisk` if the server is a manager
+ * and cannot be removed. Failure to remove a worker is ignored.
+ * @param nodeId the server's node ID, or null if it is unknown
  */
 async function removeFromSwarm(
   context: RunContext,
@@ -85,7 +89,8 @@ async function removeNodeEntries(
   nodeId: string | null,
   manager: Engine,
 ): Promise<void> {
-  // Match by address only in a new swarm. In an existing one, another node may have used the same address.
+  // Look up nodes by address only in a new swarm. An existing swarm may list an unrelated node that used the
+  // same address.
   const listed = context.spec.kind === 'new' ? await findNodeEntries(context, machine, manager) : []
   const ids = new Set([...(nodeId === null ? [] : [nodeId]), ...listed.map(({ id }) => id)])
   for (const id of ids) await removeNode(manager, id, context.signal)

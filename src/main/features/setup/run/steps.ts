@@ -16,7 +16,7 @@ import { verify } from './verify.ts'
 import { toStep, type RunState, type StepHandler } from './stepHandler.ts'
 
 /**
- * Each step first checks whether it is already done, so running all of them again resumes a stopped run.
+ * Each step skips work that is already done, so a stopped setup can be resumed by running all steps again.
  * @param rootAccess how the user gets root access, by server ID
  */
 export function buildAddSteps(

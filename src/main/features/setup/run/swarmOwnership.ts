@@ -10,8 +10,8 @@ import type { RunSpec } from '../setupDocument.ts'
 import { listNodesWithRetry } from './nodeOperations.ts'
 
 /**
- * For a manager, this compares the swarm ID or the setup label. For any other node, it compares the node
- * ID or the node's list of managers.
+ * A manager reports its swarm's ID and labels, which identify the swarm directly. A worker reports neither,
+ * so it matches if the setup knows the node ID of the worker or of one of its managers.
  */
 export function isInTargetSwarm(membership: SwarmMembership, spec: RunSpec): boolean {
   if (membership.state === 'inactive') return false

@@ -48,7 +48,7 @@ describe('the network test', () => {
     expect(await runNetworkTest()).toContain('Restart Docker on m3')
   })
 
-  it('lists the routes that fail', async () => {
+  it('lists the pairs of nodes that cannot reach each other', async () => {
     machine('m2').overlayFailures = 9
     expect(await runNetworkTest()).toContain(
       '3 of 12 overlay routes do not work: m2 to m1, m2 to m3, m2 to m4.',

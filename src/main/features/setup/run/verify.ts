@@ -29,7 +29,7 @@ import {
 /** How long the test tolerates a node that is not ready, to allow for a missed heartbeat or a reconnect. */
 const NOT_READY_GRACE_MS = 8000
 
-/** Limits how many existing nodes take part in the test. */
+/** When servers join an existing swarm, at most this many of its nodes take part in the network test. */
 const MAX_TESTED_MEMBERS = 20
 
 export const verify: StepHandler = {
@@ -74,7 +74,7 @@ async function waitForAllReady(context: RunContext, engine: Engine): Promise<rea
   )
 }
 
-/** Existing nodes that are not ready are listed, but do not block the setup. */
+/** Nodes that were in the swarm before the setup may be down. The summary names up to three such nodes. */
 export function describeReadiness(nodes: ReadonlyArray<Pick<SwarmNode, 'hostname' | 'state'>>): string {
   const unready = nodes.filter(({ state }) => state !== 'ready').map(({ hostname }) => hostname)
   if (unready.length === 0) return `All ${nodes.length} nodes are ready`
@@ -90,16 +90,19 @@ const notReadyError = (names: readonly string[]): AppError =>
     hint: notReadyHint,
   })
 
-/** Returns hostnames by node ID. The test is a global service, so it runs only on active, ready nodes. */
+/**
+ * Selects the nodes for the network test and returns their hostnames by node ID. The test runs as a global
+ * service, so only nodes that are active and ready can take part.
+ */
 function selectTestNodes({ nodeIds }: RunSpec, nodes: readonly SwarmNode[]): ReadonlyMap<string, string> {
-  const own = new Set(Object.values(nodeIds))
+  const addedNodeIds = new Set(Object.values(nodeIds))
   const schedulable = nodes.filter(
     ({ state, availability }) => state === 'ready' && availability === 'active',
   )
-  const existingNodes = schedulable.filter(({ id }) => !own.has(id)).slice(0, MAX_TESTED_MEMBERS)
+  const existingNodes = schedulable.filter(({ id }) => !addedNodeIds.has(id)).slice(0, MAX_TESTED_MEMBERS)
   return new Map(
     schedulable
-      .filter((node) => own.has(node.id) || existingNodes.includes(node))
+      .filter((node) => addedNodeIds.has(node.id) || existingNodes.includes(node))
       .map(({ id, hostname }) => [id, hostname]),
   )
 }
@@ -154,7 +157,10 @@ async function verifyOverlay(
     : `${note}; restarted Docker on ${restarted.join(', ')} because it had not discovered the other nodes`
 }
 
-/** The returned function describes nodes that are not ready, and throws if one does not recover in time. */
+/**
+ * Creates a check that the network test calls repeatedly. The check returns a progress note that names any
+ * nodes that are not ready. It throws if the nodes stay that way for too long.
+ */
 function createReadinessCheck(
   { signal, tools }: RunContext,
   { engine, names }: Pick<OverlayProbeOptions, 'engine' | 'names'>,
@@ -184,8 +190,8 @@ export function findIsolatedMachines(
   pairs: readonly OverlayPair[],
   { machines, first, nodeIds }: Pick<RunSpec, 'machines' | 'first' | 'nodeIds'>,
 ): MachineSpec[] {
-  // If no two nodes can reach each other, the underlying network is at fault. A two-node swarm is the
-  // exception, because one isolated node has the same effect.
+  // If no two nodes can reach each other, the underlying network is broken and a restart would not help.
+  // This does not hold for a two-node swarm, where a single isolated node also breaks all traffic.
   if (pairs.length > 2 && !pairs.some(isWorking)) return []
   return machines.filter(({ id }) => {
     const own = pairs.filter(({ from, to }) => [from, to].includes(nodeIds[id] ?? ''))
@@ -205,9 +211,9 @@ function findOrphanedNodes(nodes: readonly SwarmNode[], ours: ReadonlySet<string
 }
 
 /**
- * Removes orphaned nodes from a new swarm. In an existing swarm they are only reported, because someone else
- * may be joining a server right now.
- * @returns the real nodes, and a note about the orphaned ones (empty if there are none)
+ * Removes orphaned nodes (see `findOrphanedNodes`) from a new swarm. In an existing swarm, they are only
+ * reported, because an unnamed node could be a server that someone else is adding right now.
+ * @returns the remaining nodes, and a note about the orphaned nodes (empty if there are none)
  */
 async function removeOrphanedNodes(
   context: RunContext,

@@ -14,7 +14,10 @@ import {
 
 export interface NewestFiles {
   readonly source: GitSource
-  /** True if edits made in Swarmdeck are lost because their base commit no longer exists. */
+  /**
+   * True if edits made in Swarmdeck could not be merged, because the commit that they were based on no longer
+   * exists.
+   */
   readonly dropsEdits: boolean
 }
 
@@ -44,7 +47,7 @@ export function fetchNewestFiles(
       const [ours, ancestor] = [deployedSource, base].map((source) =>
         source?.files.find((each) => each.path === earlierPath(theirs.path)),
       )
-      // Do not merge .env: the stored copy differs only because its secret values were removed.
+      // Skip .env. Secrets are removed from its stored copy, and a merge would mistake that for a user's edit.
       const isChanged =
         ours !== undefined && ancestor !== undefined && ours.text !== ancestor.text && theirs.path !== '.env'
       const isText = [ours, ancestor, theirs].every((each) => each?.encoding === 'utf8')
@@ -88,7 +91,7 @@ async function readMergeBase(
 
 /**
  * Three-way merge in which `theirs` wins conflicts.
- * @param folder holds Git's temporary files
+ * @param folder the folder in which to write temporary files for `git merge-file`
  */
 export async function mergeFiles(
   ours: Pick<StackFile, 'text'>,

@@ -20,8 +20,8 @@ export interface RepositoryStack {
 }
 
 /**
- * Clones the repository and calls `use` before the clone is deleted.
- * Errors: `git.*`, or `input.invalid` if there is no stack at the location.
+ * Clones the repository, passes the stack's files to the `use` callback, and then deletes the clone.
+ * Throws a `git.*` error if cloning fails, and `input.invalid` if there is no stack at the given path.
  */
 export function withRepositoryStack<T>(
   { url, ref, path }: GitLocation,
@@ -57,7 +57,10 @@ export const readRepository = (
   signal: AbortSignal,
 ): Promise<RepositoryStack> => withRepositoryStack(location, deps, signal, (stack) => stack)
 
-/** Returns null if the commit no longer exists, such as after a force push. Errors: `git.*` if the repository is unreachable. */
+/**
+ * Returns null if the commit no longer exists, such as after a force push. Throws a `git.*` error if the
+ * repository is unreachable.
+ */
 export async function readEarlierCommit(
   { url, path, commit }: GitOrigin,
   deps: GitDeps,
@@ -69,7 +72,8 @@ export async function readEarlierCommit(
       return await readRepository({ url, path, ref: commit }, deps, signal)
     } catch (error) {
       if (!(error instanceof AppError) || signal.aborted) throw error
-      // Error messages vary by Git server. If the repository is reachable, assume that the commit is missing.
+      // Git servers word their errors differently, so test whether the repository is reachable instead. If this
+      // call succeeds, assume that the commit is missing.
       await listRefs(url, deps, signal)
     }
   return null

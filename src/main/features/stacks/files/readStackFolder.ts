@@ -21,20 +21,21 @@ const composeNames = [
   'stack.yaml',
   'stack.yml',
 ]
-/** Callers can request a file by name only if it looks like a Compose file. */
+/** Only YAML files are accepted as Compose files, so that an import cannot be pointed at an arbitrary file. */
 const yamlExtension = /\.(ya?ml)$/i
 const MAX_FILE_BYTES = 5 * 1024 ** 2
 const MAX_TOTAL_BYTES = 32 * 1024 ** 2
 const MAX_FILES = 400
 const MAX_SUGGESTED_FILES = 12
-/** Bind-mounted files are imported only if they could become configs, which Swarm limits to 1000 KiB. */
+/** Bind-mounted files are imported so that they can become configs. Swarm limits a config to 1000 KiB. */
 const MAX_MOUNT_BYTES = 1000 * 1024
 const MAX_MOUNT_FILES = 50
 
 /**
+ * Throws `input.invalid` if there is no Compose file at the path, a Compose file is outside `root`, or the
+ * files exceed a size limit.
  * @param path a folder or a Compose file
  * @param root no file outside this folder is read. Defaults to the stack's folder.
- * Errors: `input.invalid` if the path is missing, is not a Compose file, escapes the root or exceeds a limit.
  */
 export async function readStackFolder(
   path: string,
@@ -86,7 +87,7 @@ export async function readStackFolder(
     }
   }
   const source = { files: reader.files(), compose, env: {}, profiles: [] }
-  // A clone is temporary, so its path is not recorded.
+  // `root` is set for a Git clone. The clone is temporary, so its folder is not recorded as the origin.
   return root === undefined ? { ...source, origin: { folder, home: homedir() } } : source
 }
 
@@ -145,7 +146,7 @@ async function composeFileNotFoundError(directory: string, root: string): Promis
     )
   const message = `There is no default Compose file ${where}. Choose one of: ${choices.join(', ')}.`
   return new AppError('input.invalid', message, {
-    hint: 'Enter its path in the repository.',
+    hint: 'Enter the path of the Compose file in the repository.',
     field: 'path',
     details: { choices },
   })
@@ -186,10 +187,10 @@ class StackFileReader {
   }
 
   /**
-   * Skips a file that is missing or outside the root folder, because the Compose loader reports it later.
-   * A Compose file outside the root throws instead, because the loader could not report everything that
-   * depends on it.
-   * If `role` is `mount`, the path may be a folder. A mount that is too large is skipped.
+   * Reads a file if it exists inside the root folder. Other files are skipped, and the Compose loader later
+   * reports them as missing. The `role` changes this in two cases:
+   * - `compose`: a file outside the root folder throws an error.
+   * - `mount`: the path may be a folder, and content that is too large for a config is skipped.
    */
   async readOptional(path: string, role: 'compose' | 'file' | 'mount'): Promise<void> {
     this.#signal.throwIfAborted()
@@ -256,7 +257,7 @@ class StackFileReader {
   }
 }
 
-/** UTF-8 files and UTF-16 stack files become text. Anything else is encoded as base64. */
+/** Decodes UTF-8 files and UTF-16 YAML files as text. Any other content is encoded as base64. */
 export function stackFileOf(path: string, bytes: Uint8Array): StackFile {
   const utf16 = decodeUtf16Yaml(path, bytes)
   if (utf16 !== null) return { path, text: utf16, encoding: 'utf8' }
@@ -268,7 +269,7 @@ export function stackFileOf(path: string, bytes: Uint8Array): StackFile {
     : { path, text: buffer.toString('base64'), encoding: 'base64' }
 }
 
-/** Keeps a leading `..`. Path traversal is checked later, on the resolved path. */
+/** The result may start with `..`. `readOptional` later checks that the path stays inside the root folder. */
 function joinRelative(directory: string, path: string): string {
   const parts = directory === '' ? [] : directory.split('/')
   for (const part of path.split('/')) {

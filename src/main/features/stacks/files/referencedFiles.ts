@@ -3,11 +3,11 @@ import { parseDocument } from 'yaml'
 import { isAbsoluteLocalPath } from '../../../../shared/text/localPath.ts'
 
 export interface ReferencedFiles {
-  /** Files that the Compose loader may need: env files, configs, secrets, label files and `extends` targets. */
+  /** Files that the Compose loader may need: env files, configs, secrets, label files and credential specs. */
   readonly files: readonly string[]
   /** Compose files from `include` and `extends`, which may reference further files. */
   readonly compose: readonly string[]
-  /** Relative sources of bind mounts; files or folders that may become configs. */
+  /** The relative source paths of bind mounts. These files or folders may be converted to configs. */
   readonly mounts: readonly string[]
 }
 

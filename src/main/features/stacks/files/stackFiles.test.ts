@@ -24,7 +24,7 @@ import {
 } from '../../../core/git/cloneGit.ts'
 import { readStackFolder } from './readStackFolder.ts'
 
-/** A private temporary folder, because other test files clone at the same time. */
+/** A separate temporary folder, so that these tests do not see clones made by other test files. */
 const temporary = mkdtempSync(join(tmpdir(), 'stack-files-'))
 beforeEach(() => void vi.stubEnv('TMPDIR', temporary))
 afterAll(() => {
@@ -194,7 +194,7 @@ describe('importing a Git repository', () => {
     expect(clones()).toEqual(before)
   })
 
-  it('gives a folder without Git the same commit while its files are unchanged', async () => {
+  it('reports the same commit ID for a plain folder as long as its files are unchanged', async () => {
     const folder = folderWith({ 'compose.yaml': 'services: {a: {image: x}}\n', 'node_modules/big.js': '' })
     const readClone = () =>
       withClone({ url: folder, ref: '', path: '' }, { env }, signal, async (at, root) => ({

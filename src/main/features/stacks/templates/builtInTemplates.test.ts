@@ -1,4 +1,4 @@
-// Fills in each built-in template with its default values, and plans it against the demo swarm.
+// Fills in each built-in template with its default values, and plans a deploy of it on the demo swarm.
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
 import { parse } from 'yaml'
 import { pinnedImages } from '../../../../shared/imageTags.ts'
@@ -139,7 +139,7 @@ it.each([
   expect(composeOf(await fill(id))).toMatchObject({ services: { [service]: settings } })
 })
 
-it('passes on dollar signs and quotes as they were typed', async () => {
+it('preserves dollar signs and quotes in form values', async () => {
   const typed = `pa$word1 "\${x:-y}" it's`
   const source = await fill('miniflux', { values: { ADMIN_USER: typed, admin_password: typed } })
   expect(servicesOf(source)).toContainEqual(
@@ -148,7 +148,7 @@ it('passes on dollar signs and quotes as they were typed', async () => {
   expect(source.files.find(({ path }) => path === 'admin_password.txt')?.text).toBe(typed)
 })
 
-it('shows the addresses of a deployed stack’s page, and no other port', async () => {
+it('lists the URLs of a deployed stack’s web page, but not its other ports', async () => {
   const { handlers, context } = app
   const target = { connectionId, stack: 'new' }
   expect(await handlers.templates.firstVisit(target, context)).toBeNull()
@@ -176,7 +176,7 @@ it.each([
   expect(origin && template?.firstVisitOf?.({ ...origin, files: {} }).access).toBe('open')
 })
 
-it('describes the revision that runs, not an update that was rolled back', async () => {
+it('describes the running revision instead of an update that was rolled back', async () => {
   const source = await fill('ntfy')
   const older = { ...source, template: source.template && { ...source.template, files: {} } }
   const first = revisionFixture(1, { source: older })
@@ -204,7 +204,7 @@ it('keeps a generated password in an update, and refuses the update if the passw
     .poll(async () => (await handlers.stacks.newestFiles(target, context)).source.env, { timeout: 50_000 })
     .toEqual({})
 
-  // Without a keychain, a restart loses the variables.
+  // Simulate lost variables, which happens when Swarmdeck restarts on a computer without a keychain.
   const { withInheritedVariables } = inheritedVariables
   const spy = vi
     .spyOn(inheritedVariables, 'withInheritedVariables')

@@ -1,4 +1,4 @@
-// Third-party catalog formats, tested with small local repositories.
+// Tests importing Portainer and Dokploy template catalogs from small local Git repositories.
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

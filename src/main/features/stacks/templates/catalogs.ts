@@ -1,5 +1,5 @@
-// Template catalogs that were added by Git URL. The template files of each catalog are cached in one JSON file,
-// which is refreshed when the repository has a new commit.
+// Manages third-party template catalogs, which users add by Git URL. Each catalog's template files are cached
+// in one JSON file, which is refreshed when the repository has a new commit.
 import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
@@ -44,7 +44,7 @@ interface CatalogDeps {
 export class Catalogs {
   readonly #deps: CatalogDeps
   readonly #folder: string
-  /** By file path. An entry is valid until the file's modification time changes. */
+  /** Parsed catalogs by file path. An entry is valid until the file's modification time changes. */
   readonly #cache = new Map<
     string,
     { readonly changedAt: number; readonly read: Promise<LoadedCatalog | null> }
@@ -69,7 +69,7 @@ export class Catalogs {
       .toSorted((a, b) => a.catalog.url.localeCompare(b.catalog.url))
   }
 
-  /** Errors: `git.*`, or `input.invalid` for `url` or `path` if there are no templates. */
+  /** Throws a `git.*` error if cloning fails, and `input.invalid` if the repository has no usable templates. */
   async add(input: CatalogSource, signal: AbortSignal): Promise<Catalog> {
     // Credentials in the URL are used once and never stored.
     const source = { ...input, url: input.url.replace(/^(https?:\/\/)[^/@]*@/i, '$1') }
@@ -107,7 +107,7 @@ export class Catalogs {
       const isSame = await getLatestCommit(stored, this.#deps.git, signal).then(
         (commit) => commit === stored.commit,
         (error: unknown) => {
-          // A plain folder has no commit to compare, so always reload it.
+          // A local folder may not be a Git repository. Without a commit to compare, always reload it.
           if (isLocalRepository(url)) return false
           throw error
         },
@@ -204,7 +204,7 @@ async function fetchCatalogFiles(
             field: 'path',
           },
         )
-      // Normalize files saved on Windows, or their scripts would not run in a container.
+      // Normalize Windows line endings and encodings, which would break a template's scripts in a container.
       files[name === '' ? basename(target) : name] = decodeTextFile(await readFile(fullPath))
     }
     if (wanted.length === 0)
@@ -221,7 +221,7 @@ const isTemplateFile = (path: string): boolean =>
   (/^templates(?:-2\.0)?\.json$/.test(path) ||
     /\/(?:template\.toml|meta\.json|docker-compose\.ya?ml)$/.test(path))
 
-/** Skips invalid entries and records the reason for each. */
+/** Invalid templates are skipped. `catalog.leftOut` lists them with the reason. */
 async function parseCatalog(
   { url, ref, path, readAt, files }: StoredCatalog,
   readStack: ReadStack,
@@ -229,7 +229,7 @@ async function parseCatalog(
   const templates: Template[] = []
   const leftOut: { id: string; reason: string }[] = []
   const addTemplate = async (id: string, read: () => Template): Promise<void> => {
-    // Yield to the event loop, because there may be hundreds of templates.
+    // Yield to the event loop, so that parsing hundreds of templates does not block the app.
     await setImmediate()
     try {
       templates.push(read())
@@ -250,7 +250,7 @@ async function parseCatalog(
     } else if (name.endsWith('.json') && !name.endsWith('meta.json')) {
       try {
         for (const { id, template } of parsePortainerCatalog(toml, url, readStack))
-          // A repository may list the same template in two versions of the format.
+          // Skip duplicates, because a template may be in both templates.json and templates-2.0.json.
           if (!templates.some(({ entry }) => entry.id === id)) await addTemplate(id, template)
       } catch (error) {
         leftOut.push({ id: name, reason: reasonOf(error) })

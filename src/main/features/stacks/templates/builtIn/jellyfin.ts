@@ -1,4 +1,4 @@
-// Users add media to the `media` volume, or replace it with a network share.
+// The `media` volume starts empty. Users copy their media into it, or replace it with a network share.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
 import { defineTemplate } from '../defineTemplate.ts'
 

@@ -1,4 +1,4 @@
-// The database password is part of Miniflux's connection URL, so it is a variable instead of a secret.
+// The database password must be interpolated into DATABASE_URL, so it is a variable instead of a Swarm secret.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
 import { defineTemplate } from '../defineTemplate.ts'
 

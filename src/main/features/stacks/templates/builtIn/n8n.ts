@@ -1,4 +1,4 @@
-// n8n's encryption key protects all saved credentials, so it is a Swarm secret.
+// n8n encrypts all saved credentials with one key, so the template stores that key as a Swarm secret.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
 import { defineTemplate } from '../defineTemplate.ts'
 

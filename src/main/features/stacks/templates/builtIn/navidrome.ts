@@ -1,4 +1,4 @@
-// Users add music to the `music` volume, or replace it with a network share.
+// The `music` volume starts empty. Users copy their music into it, or replace it with a network share.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
 import { defineTemplate } from '../defineTemplate.ts'
 

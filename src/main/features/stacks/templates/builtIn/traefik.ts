@@ -1,4 +1,5 @@
-// Traefik as a reverse proxy with Let's Encrypt certificates. Other stacks join its network and set labels.
+// Traefik as a reverse proxy with Let's Encrypt certificates. To be served by Traefik, a service joins the
+// `traefik_public` network and sets routing labels.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
 import { READ_TIMEOUT_ARGS } from '../../../../../shared/apps/proxyService.ts'
 import { defineTemplate } from '../defineTemplate.ts'

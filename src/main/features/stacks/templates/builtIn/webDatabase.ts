@@ -1,4 +1,5 @@
-// A starter stack: a web server, and a database on an internal network with its password in a secret.
+// A starter stack with a web server and a database. The database is on an internal network, and its password
+// is stored as a Swarm secret.
 import { pinnedImage } from '../../../../../shared/imageTags.ts'
 import { defineTemplate } from '../defineTemplate.ts'
 
