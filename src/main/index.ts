@@ -14,7 +14,7 @@ import { version } from './core/version.ts'
 
 const { platform, env } = process
 const options = readDesktopOptions(process.argv)
-// The browser host uses the same folder, so both show the same clusters.
+// The web server (`swarmdeck serve`) has the same default folder, so it shows the same clusters as this app.
 const dataDir = options.dataDir ?? defaultDataDir({ platform, homeDir: homedir(), env })
 
 const reply = getCliOutput(process.argv.slice(process.defaultApp ? 2 : 1), version)
@@ -26,10 +26,10 @@ if (reply === null) {
 }
 
 async function launch(): Promise<void> {
-  // Electron derives the keychain entry from the app name, and saved passwords are stored under `swarmdeck`.
-  // The display name is set later, after the keychain is open.
+  // Electron names its keychain entry after the app. The name must be `swarmdeck`, or saved passwords cannot
+  // be decrypted. The display name is set later, after the keychain is open.
   app.setName('swarmdeck')
-  // Windows shows no notifications unless this ID matches the installed shortcut's.
+  // Windows shows notifications only if this ID matches the ID in the app's installed shortcut.
   if (platform === 'win32') app.setAppUserModelId('app.swarmdeck.desktop')
   app.enableSandbox()
   registerAppScheme()
@@ -50,7 +50,7 @@ async function launch(): Promise<void> {
 }
 
 async function exitWithError(error: unknown): Promise<void> {
-  // Before the app is ready, Electron on Linux prints the message instead of showing a dialog.
+  // Wait for Electron first. Until it is ready, `showErrorBox` on Linux only prints the message.
   await app.whenReady()
   // Close all windows first, because the error dialog has no parent and could be hidden behind them.
   for (const window of BrowserWindow.getAllWindows()) window.destroy()

@@ -1,4 +1,4 @@
-// The only bridge between a page and the main process. It forwards frames without interpreting them.
+// The only bridge between a page and the main process. It forwards RPC messages without parsing them.
 import { contextBridge, ipcRenderer, type IpcRendererEvent } from 'electron'
 
 type Listener = (session: string, text: string) => void

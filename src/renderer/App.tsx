@@ -1,4 +1,4 @@
-// The root component, which provides the theme, the live API, notifications and routing.
+// The root component, which provides the theme, the API client, notifications and routing.
 import { Notifications } from '@mantine/notifications'
 import { RouterProvider, type createHashRouter } from 'react-router'
 import { ApiProvider } from './api/ApiProvider.tsx'
@@ -17,7 +17,7 @@ export function App({ api, router }: AppProps) {
         <section aria-label="Notices">
           <Notifications position="bottom-right" limit={4} withinPortal={false} />
         </section>
-        {/* Transitions are off: each cluster update restarts them, which delays navigation in large clusters. */}
+        {/* React transitions are off. Every cluster update would restart them and so delay navigation. */}
         <RouterProvider router={router} useTransitions={false} />
       </ApiProvider>
     </SwarmdeckTheme>

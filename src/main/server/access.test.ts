@@ -238,7 +238,7 @@ describe('a token for one cluster', () => {
     expect((await first(client.actions.watch())).operations).toEqual([])
     expect((await client.actions.audit({})).map(({ connectionId }) => connectionId)).toEqual([other])
     expect((await first(admin.actions.watch())).operations).not.toEqual([])
-    // This token sees only one connection, so the request is not ambiguous.
+    // The request does not have to name a connection, because this token can see only one.
     expect(await request('GET', '/api/swarm/services')).toMatchObject({
       json: { code: expect.not.stringMatching(/^connection.ambiguous/) },
     })
@@ -261,7 +261,7 @@ describe('a token for one cluster', () => {
       ['setup.create', {}],
       ['stacks.readFolder', { path: '/' }],
       ['alerts.removeRule', { id: 'x' }],
-      // Backup destinations are shared by all clusters.
+      // Removing a backup needs access to all clusters, because they share the backup destinations.
       ['actions.run', { connectionId: other, action: { kind: 'backup.remove', copies: [copy] } }],
     ] as const
     for (const [name, input] of shared)
@@ -535,7 +535,7 @@ async function last<T>(stream: AsyncIterable<T>): Promise<T | undefined> {
   return item
 }
 
-/** Names of objects in the demo swarm. */
+/** Values for the path parameters of the routes. They name objects that exist in the demo swarm. */
 const pathParams: Readonly<Record<string, string>> = {
   ':node': 'demo-node5',
   ':service': 'shop_web',

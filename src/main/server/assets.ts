@@ -68,7 +68,7 @@ const contentSecurityPolicy = [
   "frame-ancestors 'none'",
 ].join('; ')
 
-/** Headers for every page and asset, in both the desktop app and the browser host. */
+/** Sent with every page and asset, by both the desktop app and the web server. */
 const securityHeaders: Readonly<Record<string, string>> = {
   'content-security-policy': contentSecurityPolicy,
   'x-content-type-options': 'nosniff',
@@ -81,7 +81,7 @@ const securityHeaders: Readonly<Record<string, string>> = {
 }
 
 function assetOf(path: string, body: Buffer): Asset {
-  // These file names contain a content hash, so they can be cached forever.
+  // The names of the files in /assets/ contain a content hash, so browsers can cache them forever.
   const hashed = path.startsWith('/assets/')
   return {
     body,

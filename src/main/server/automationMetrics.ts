@@ -37,7 +37,7 @@ export async function readAutomation(
   return { rules, alerts, backups, nowMs: Date.now() }
 }
 
-/** Rule names are not unique, so each sample also has the id. */
+/** Builds one sample per rule. The labels include the rule's ID, because rule names are not unique. */
 const perRule =
   (valueOf: (rule: AutomationState) => number | null): Gauge['samples'] =>
   ({ rules }) =>

@@ -4,7 +4,7 @@ import type { Client } from '../../shared/contract/index.ts'
 import type { SwarmNode } from '../../shared/model/node.ts'
 import type { Service } from '../../shared/model/service.ts'
 
-/** Unavailable values are null. */
+/** Metrics with the names of their nodes and services. A value is null if it could not be measured. */
 export const namedMetrics = z.object({
   nodes: z.array(
     z.object({
@@ -32,7 +32,7 @@ export const namedMetrics = z.object({
   ),
 })
 export interface NamedMetrics extends z.infer<typeof namedMetrics> {
-  /** Nodes with missing metrics, and the reason. */
+  /** The nodes whose metrics could not be read, each with its error. */
   readonly unreached: readonly object[]
 }
 

@@ -18,8 +18,8 @@ interface Host {
 }
 
 /**
- * A single Ctrl+C can deliver two signals. The terminal sends one, and a parent process such as npm
- * forwards another.
+ * A second signal within this time is ignored, because a single Ctrl+C can deliver two signals. The terminal
+ * sends one, and a parent process such as npm forwards another.
  */
 const DUPLICATE_SIGNAL_WINDOW_MS = 1_000
 const SERVER_CLOSE_TIMEOUT_MS = 1_800
@@ -48,7 +48,7 @@ export function exitOnSignals({ app, server, log, print }: Host): void {
 
   const onSignal = (signal: NodeJS.Signals): void => {
     if (firstSignalAt !== null) {
-      // Never force an exit on SIGHUP, because a closed terminal can send it more than once.
+      // A second signal forces an exit. SIGHUP is an exception, because a closed terminal can send it repeatedly.
       if (signal === 'SIGHUP' || performance.now() - firstSignalAt < DUPLICATE_SIGNAL_WINDOW_MS) return
       log('warn', 'The browser host is exiting without waiting for the cleanup', { signal })
       print('swarmdeck: exiting now. Services may stay stopped or paused until Swarmdeck starts again.')

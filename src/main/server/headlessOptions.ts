@@ -1,4 +1,4 @@
-// Parses the browser host's command line.
+// Parses the command line of `swarmdeck serve`.
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { tokenPattern } from '../features/people/index.ts'
@@ -30,7 +30,7 @@ export const usage = `Usage: swarmdeck serve [options]
   --open          open the page in your browser
   --help          show this help`
 
-/** Reads the arguments after the script's name. Throws an Error whose message is one sentence for the user. */
+/** Parses the command-line arguments. If one is invalid, throws an error with a message for the user. */
 export function readOptions(args: readonly string[]): HeadlessOptions {
   const { values } = parseArgs({
     args: [...args],
@@ -50,7 +50,7 @@ export function readOptions(args: readonly string[]): HeadlessOptions {
     throw new Error(`--port takes a number from 0 to 65535, not ${values.port}.`)
   }
   if (values.token !== undefined && !tokenPattern.test(values.token)) {
-    throw new Error('--token takes up to 256 letters, digits and . _ ~ - characters.')
+    throw new Error('--token takes up to 256 letters, digits, periods, underscores, tildes and hyphens.')
   }
   if (!/^[A-Za-z0-9.:_-]+$/.test(values.listen)) {
     throw new Error(`--listen takes an address or a host name, not ${values.listen}.`)

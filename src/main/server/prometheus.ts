@@ -38,7 +38,10 @@ export interface ScrapeResult {
 /** A scrape must finish before Prometheus times out (10 s by default). */
 const SCRAPE_TIMEOUT_MS = 8_000
 
-/** Scrapes the given connection, or all connections in parallel. An unresponsive cluster reports `swarmdeck_up 0`. */
+/**
+ * Returns the Prometheus metrics of one connection, or of all connections if `connectionId` is null. A
+ * cluster that does not respond is reported as `swarmdeck_up 0`.
+ */
 export async function scrape(
   client: Client,
   connectionId: string | null,
@@ -51,7 +54,7 @@ export async function scrape(
   const deadline = AbortSignal.any([signal, AbortSignal.timeout(SCRAPE_TIMEOUT_MS)])
   const summaries = await Promise.all(
     list.map(async ({ id, name, stacks }) => {
-      // The connection may have been removed meanwhile, which must not fail the scrape of the others.
+      // Ignore errors, so that a connection that was just removed does not fail the whole scrape.
       const automation = await readAutomation(client, id, stacks === undefined, signal).catch(() => undefined)
       try {
         const [health, statistics, members, { latest: network }, shares, sites] = await Promise.all([
@@ -66,7 +69,7 @@ export async function scrape(
         ])
         return { id, name, health, statistics, members, network, shares, sites, automation }
       } catch {
-        // Reported as `swarmdeck_up` 0. The reason is shown in the interface and the log.
+        // The cluster is reported as `swarmdeck_up 0`. Users can find the error in the interface and the log.
         return { id, name, health: null, statistics: null, members: null, network: null, automation }
       }
     }),
@@ -76,11 +79,11 @@ export async function scrape(
   const sizes = new Map(
     summaries.flatMap(({ id, statistics }) => (statistics === null ? [] : [[id, statistics.nodes.total]])),
   )
-  const read = selectClusters([...sizes.keys()], (id) => sizes.get(id) ?? 0)
+  const selectedIds = selectClusters([...sizes.keys()], (id) => sizes.get(id) ?? 0)
   const scraped = await Promise.all(
     summaries.map(async ({ id, ...summary }): Promise<ScrapeResult> => {
-      // Statistics are reported even if resource usage is unavailable.
-      const shouldRead = read.has(id) && summary.members !== null
+      // If resource usage cannot be read, the cluster's other metrics are still reported.
+      const shouldRead = selectedIds.has(id) && summary.members !== null
       const metrics = shouldRead
         ? await readNamedMetrics(client, id, deadline, summary.members).catch(() => null)
         : null
@@ -118,7 +121,7 @@ export function* formatPrometheus(all: readonly ScrapeResult[]): SliceableWork<s
     )
   type Node = NamedMetrics['nodes'][number]
   type Service = NamedMetrics['services'][number]
-  // A node that rejoined appears twice under the same name, so the ID is a label too.
+  // The labels include the node's ID, because a node that left and rejoined is listed twice under one name.
   const nodes = (getValue: (node: Node) => number | null): Iterable<Sample> =>
     measured(
       ({ id, name }) => ({ node: name, node_id: id }),

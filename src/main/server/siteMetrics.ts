@@ -1,8 +1,8 @@
-// The Prometheus gauges of the site checks.
+// Prometheus gauges for the websites that Swarmdeck monitors.
 import type { MonitoredSite } from '../../shared/model/site.ts'
 import type { Sample } from './automationMetrics.ts'
 
-/** Sites without a confirmed result have no samples. */
+/** Defines a gauge with a sample per site. A site is included only if it is confirmed to be up or down. */
 const siteGauge = (name: string, help: string, read: (site: MonitoredSite) => Sample | null) => ({
   name,
   help,

@@ -38,7 +38,7 @@ export interface WebHostOptions {
   /** The OS user name, for the audit log. */
   readonly user: string
   readonly log: Log
-  /** The page for a first visit, such as `/c/demo/overview`. Defaults to the welcome page. */
+  /** The page to open on a first visit, such as `/c/demo/overview`. Defaults to the welcome page. */
   readonly startPage?: string
 }
 

@@ -1,4 +1,5 @@
-// The server side of the transport: one WebSocket per page. The token is sent as a subprotocol, not in the URL.
+// The server side of the RPC transport for browsers. Each page opens one WebSocket. The page sends its token
+// as a subprotocol, because a token in the URL could end up in logs.
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { WebSocketServer } from 'ws'
@@ -28,7 +29,8 @@ export function acceptWebSocketTransports<Session extends { readonly leave: () =
   const server = new WebSocketServer({
     noServer: true,
     maxPayload: MAX_CLIENT_FRAME_LENGTH,
-    // Always select the plain subprotocol, so that the token is never echoed back.
+    // The client offers two subprotocols, and one contains its token. Select the other, so that the response
+    // never contains the token.
     handleProtocols: (offered) => (offered.has(protocol) ? protocol : false),
   })
   return {

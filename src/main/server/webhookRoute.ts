@@ -17,7 +17,7 @@ export async function handleWebhook(
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
-  // The unread part of a rejected body must not be parsed as the next request.
+  // Always close the connection. Otherwise the unread body of a rejected request would be parsed as a new one.
   response.setHeader('connection', 'close')
   if (request.method !== 'POST') {
     response.setHeader('allow', 'POST')

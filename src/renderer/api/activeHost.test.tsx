@@ -18,7 +18,7 @@ function createWindow() {
   }
 }
 
-it('keeps the host of each window across reloads, and passes that of the focused window to a new one', () => {
+it('each window keeps its host across reloads, and a new window uses the host of the focused window', () => {
   const local = createWindow()
   expect(restoreSelectedHost(local)).toBeNull()
   localStorage.setItem('swarmdeck.shownHost', 'ops')

@@ -47,8 +47,9 @@ interface Page extends Pick<Window, 'localStorage' | 'addEventListener'> {
 }
 
 /**
- * Returns the host that this window shows. Session storage keeps the selection across reloads. A new
- * window reads local storage instead, which has the selection from the most recently used window.
+ * Returns the name of the always-on host that this window shows, or null for this computer. Session storage
+ * keeps the selection across reloads. A new window reads local storage instead, which has the selection from
+ * the most recently used window.
  */
 export function restoreSelectedHost(page: Page): string | null {
   const name = (page.sessionStorage.getItem(STORAGE_KEY) ?? page.localStorage.getItem(STORAGE_KEY)) || null
@@ -72,7 +73,7 @@ export const rememberPage = (host: string | null, path: string): void =>
   sessionStorage.setItem(lastPageKey(host), path)
 
 /**
- * Reloads the window so that no state leaks between instances.
+ * Switches the window to another Swarmdeck instance. The window reloads, so that no old state remains.
  * @param path defaults to the last page visited on that host
  */
 export function switchHost(

@@ -57,7 +57,7 @@ export const address = {
   editStack: (connectionId: string, stack: string) => clusterPath(connectionId, 'stacks', stack, 'edit'),
   /**
    * The deploy plan for the repository's latest commit.
-   * @param shouldPrune also lists the services to remove
+   * @param shouldPrune if true, the plan also removes services that are no longer in the stack file
    */
   newestPlan: (connectionId: string, stack: string, shouldPrune = false) =>
     `${clusterPath(connectionId, 'stacks', stack, 'edit')}?step=plan&files=newest${shouldPrune ? '&prune=yes' : ''}`,

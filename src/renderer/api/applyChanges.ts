@@ -1,4 +1,5 @@
-// Reduces a stream of ClusterChange items to an immutable snapshot. Object versions guard against stale updates.
+// Applies the changes from the cluster stream to an immutable snapshot of the cluster. An update is ignored
+// if its version is older than that of the stored object.
 import { byName } from '../../shared/text/naturalSort.ts'
 import type { AppErrorData } from '../../shared/errors.ts'
 import type { ClusterChange, ClusterHealth, ClusterInfo } from '../../shared/model/cluster.ts'
@@ -18,9 +19,9 @@ export interface ClusterObjects {
   readonly nodesById: ReadonlyMap<string, SwarmNode>
   readonly servicesById: ReadonlyMap<string, Service>
   readonly networksById: ReadonlyMap<string, Network>
-  /** Tasks are stored only in groups, because a single list or map would be copied on every change. */
+  /** Tasks are stored per service and per node. A list of all tasks would be too slow to copy on every change. */
   readonly tasksByService: ReadonlyMap<string, readonly Task[]>
-  /** Unassigned tasks have the key `-`. */
+  /** Tasks that are not assigned to a node are stored under the key `-`. */
   readonly tasksByNode: ReadonlyMap<string, readonly Task[]>
 }
 
@@ -65,11 +66,14 @@ export const emptySnapshot: SnapshotState = {
  * time until the new snapshot has loaded. A reconnect therefore never empties the page.
  */
 export function applyChanges(state: SnapshotState, changes: readonly ClusterChange[]): SnapshotState {
-  return joined(changes).reduce(applyChange, state)
+  return coalesceChanges(changes).reduce(applyChange, state)
 }
 
-/** Merges consecutive changes unless they remove objects. This saves time, because applying a change copies the maps. */
-function joined(changes: readonly ClusterChange[]): readonly ClusterChange[] {
+/**
+ * Merges consecutive changes into one, because each applied change copies the maps. Changes that remove
+ * objects are never merged, and a reset starts a new group.
+ */
+function coalesceChanges(changes: readonly ClusterChange[]): readonly ClusterChange[] {
   const all: ClusterChange[] = []
   for (const change of changes) {
     const last = all.at(-1)
@@ -105,8 +109,9 @@ function applyChange(state: SnapshotState, change: ClusterChange): SnapshotState
     link: change.link ?? state.link,
     problem: change.problem === undefined ? state.problem : change.problem,
   }
-  // While loading, keep showing the previous snapshot. On the first load of a large swarm, keep showing the
-  // service list, which arrives before the tasks. Show other partial data only if there is nothing else to show.
+  // While a snapshot loads, keep showing the earlier data. That is either the previous snapshot or, on the
+  // first load of a large swarm, a service list that was sent ahead. Show the incomplete snapshot only if there
+  // is no earlier data.
   const hasPreviousData =
     state.synced || (change.reset ? state.shown.services.length > 0 : state.next !== state.shown)
   if (isLoading && hasPreviousData) return { ...state, ...envelope, next: objects }
@@ -212,7 +217,7 @@ function updateTaskGroups(
   return next
 }
 
-/** Merges tasks into a sorted group. Comparing names is slow, so this avoids a full sort. */
+/** Inserts tasks into a sorted list by binary search. A full sort would need many slow name comparisons. */
 function insertSorted(group: readonly Task[], added: readonly Task[]): readonly Task[] {
   if (added.length === 0) return group
   const sorted = added.toSorted(bySlot)
@@ -232,7 +237,10 @@ function insertSorted(group: readonly Task[], added: readonly Task[]): readonly 
   return [...joined, ...group.slice(next)]
 }
 
-/** Compares slot numbers if possible, which is faster than names. Within a slot, the newest task comes first. */
+/**
+ * Sorts tasks by name, and then newest first. Tasks of the same service are compared by slot number first,
+ * which is faster than comparing their names.
+ */
 function bySlot(a: Task, b: Task): number {
   const isSameService = a.serviceId === b.serviceId && a.slot !== null && b.slot !== null
   const order = isSameService ? Number(a.slot) - Number(b.slot) : 0

@@ -3,7 +3,7 @@ import type { QueryClient } from '@tanstack/react-query'
 import type { ClusterChange } from '../../shared/model/cluster.ts'
 import { keys } from './queries.ts'
 
-/** Active queries refetch immediately. Other queries refetch when they are next used. */
+/** Invalidates the affected queries. Active queries refetch immediately, and others when they are next used. */
 export function syncCache(
   queryClient: QueryClient,
   connectionId: string,

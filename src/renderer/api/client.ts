@@ -15,7 +15,7 @@ export type TransportState = 'connecting' | 'open' | 'reconnecting' | 'refused'
 
 export interface ConnectedApi {
   readonly client: Client
-  /** Only the Electron shell serves these methods. */
+  /** Methods that are available only in the desktop app. */
   readonly desktop: DesktopClient
   /** The connection status, including the next retry time or the reason for a rejection. */
   readonly wire: LiveValue<TransportStatus>
@@ -29,9 +29,11 @@ export interface ConnectedApi {
 const stateOf = { connecting: 'connecting', open: 'open', lost: 'reconnecting', refused: 'refused' } as const
 
 /**
- * Connects over IPC in the desktop app, and over a WebSocket otherwise. While disconnected, queries and streams wait for
- * the next connection. Commands fail immediately with `rpc.disconnected`, because applying a change a minute after the
- * click would surprise the user. The exception is startup, when commands wait for the first connection.
+ * Connects to the backend, over IPC in the desktop app and over a WebSocket in a browser.
+ *
+ * After the connection is lost, queries and streams wait until it is restored. Commands fail immediately with
+ * `rpc.disconnected`, because applying a change a minute after the click would surprise the user. At startup,
+ * commands do wait for the first connection.
  */
 export function connectApi(open: TransportOpener = chooseTransport(window)): ConnectedApi {
   const connection = createReconnectingTransport(open)

@@ -1,4 +1,4 @@
-// Hooks for live state: the current cluster, all connections, operations and the transport.
+// React hooks for the current cluster, the saved connections, operations and the backend connection status.
 import { createContext, useContext, useEffect, useMemo, useState, useSyncExternalStore } from 'react'
 import { AppError } from '../../shared/errors.ts'
 import type { Operation } from '../../shared/model/operation.ts'
@@ -26,17 +26,20 @@ export const useOperations = (): readonly Operation[] => useLiveValue(useApi().o
 /** The status of the renderer's connection to the backend. */
 export const useTransportStatus = (): TransportStatus => useLiveValue(useApi().wire)
 
-/** Provided by the layout around a cluster's pages. */
+/** The store of the current cluster. The layout component of the cluster pages provides it. */
 export const ClusterContext = createContext<ClusterStore | null>(null)
 
-/** The store behind `useCluster`, for components that need its methods. */
+/** Returns the current cluster's store without subscribing to its changes. */
 export function useClusterStore(): ClusterStore {
   const store = useContext(ClusterContext)
   if (!store) throw new AppError('internal', 'useClusterStore must be used inside ClusterContext.')
   return store
 }
 
-/** Keeps the cluster's state live while the component is mounted. Null for an unknown connection ID. */
+/**
+ * Returns a cluster's store and keeps it up to date while the component is mounted. Returns null for an
+ * unknown connection ID.
+ */
 export function useLiveCluster(connectionId: string): ClusterStore | null {
   const api = useApi()
   const { list } = useConnections()
@@ -66,7 +69,7 @@ export function useClusterSelect<T>(
   return useSyncExternalStore(store.subscribe, get)
 }
 
-/** Returns the previous value while new values equal it, so that React sees no change. */
+/** Creates a function that returns the previous value if the new value equals it, so React skips a render. */
 function createStabilizer<T>(isEqual: (a: T, b: T) => boolean): (value: T) => T {
   let previous: { readonly value: T } | null = null
   return (value) => {
@@ -95,7 +98,7 @@ export function nodeOf(state: ClusterSnapshot, reference: string): SwarmNode | n
   return state.nodesById.get(reference) ?? state.nodes.find((each) => each.hostname === reference) ?? null
 }
 
-/** The snapshots of all connected clusters, kept live while the component is mounted. */
+/** Returns the snapshots of all connected clusters, and keeps them up to date while the component is mounted. */
 export function useClusterSnapshots(): readonly ClusterSnapshot[] {
   const api = useApi()
   const { list } = useConnections()

@@ -22,7 +22,7 @@ export interface ClusterSnapshot extends ClusterObjects {
 }
 
 export interface ClusterStore extends LiveValue<ClusterSnapshot> {
-  /** Keeps the state live until the returned function is called. */
+  /** Subscribes to cluster updates. Call the returned function when the updates are no longer needed. */
   acquire(): () => void
   /** Updates the store when this cluster's entry in the connection list changes. */
   setConnection(connection: Connection, link: LinkState): void
@@ -41,7 +41,7 @@ export interface ClusterStoreDeps {
 }
 
 const IDLE_CLOSE_DELAY_MS = 60_000
-/** A large swarm loads in hundreds of chunks, and rendering each of them would block the UI. */
+/** Limits renders during loading. A large swarm arrives in hundreds of chunks, too many to render one by one. */
 const LOADING_THROTTLE_MS = 300
 
 export function createClusterStore(deps: ClusterStoreDeps): ClusterStore {

@@ -1,4 +1,5 @@
-// The client for the Electron shell. Calls always go to this computer, even while the window shows an always-on host.
+// The client for desktop-only features. Its calls always go to the Electron app on this computer, even while
+// the window shows a Swarmdeck instance on a server.
 import { createContext, useContext } from 'react'
 import type { DesktopContract } from '../../shared/contract/desktop.ts'
 import type { Client } from '../../shared/contract/index.ts'

@@ -7,7 +7,7 @@ import { errorMessage } from '../../shared/util/errorMessage.ts'
 
 export interface FollowOptions<T> {
   readonly open: (signal: AbortSignal) => AsyncIterable<T>
-  /** If this returns a promise, the next item waits for it. */
+  /** If this callback returns a promise, the next item is delivered only after the promise resolves. */
   readonly onItem: (item: T) => void | Promise<void>
   /**
    * Called with each stream error, and with null once the stream recovers. It is not called for disconnects,

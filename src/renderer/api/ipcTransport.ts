@@ -1,7 +1,10 @@
 // The desktop app's RPC transport, built on the functions that the preload script exposes.
 import { TransportListeners, type RpcTransport } from '../../shared/rpc/transport.ts'
 
-/** Exposed on `window` by the preload script. Each transport has its own session, and a reload starts a new one. */
+/**
+ * The functions that the preload script exposes on `window`. `session` is a random ID that identifies one
+ * transport, so that a reloaded page ignores messages that were meant for the previous page.
+ */
 export interface PreloadTransport {
   send(session: string, frame: string): void
   onFrame(listener: (session: string, frame: string) => void): () => void

@@ -1,4 +1,5 @@
-// State that survives navigation: the client, the transport status, connections, operations, and one store per cluster.
+// Holds the state that all pages share: the RPC client and its status, the saved connections, the operations,
+// and one store per cluster.
 import { QueryClient } from '@tanstack/react-query'
 import type { Client } from '../../shared/contract/index.ts'
 import { AppError, type AppErrorData } from '../../shared/errors.ts'
@@ -47,7 +48,8 @@ export function createLiveApi(
   reconnect: () => void,
 ): LiveApi {
   const queryClient = new QueryClient({
-    // Requests go to Swarmdeck, usually on this computer. By default, TanStack Query would pause them while the computer is offline.
+    // By default, TanStack Query pauses requests while the computer is offline. `networkMode: 'always'` prevents
+    // that, because the backend usually runs on this computer.
     defaultOptions: {
       queries: { retry: shouldRetry, refetchOnWindowFocus: false, staleTime: 5_000, networkMode: 'always' },
       mutations: { networkMode: 'always' },

@@ -12,7 +12,10 @@ export type ThrottledMetrics = MetricsStore['throttled']
 const useMetricsStore = (tasksOf: TaskScope | null): MetricsStore =>
   useApi().metrics(useConnectionId(), tasksOf)
 
-/** Node and service metrics, plus the task metrics for `tasksOf`. Re-renders with every sample, about every 5 s. */
+/**
+ * Returns the metrics of all nodes and services, and of the tasks that `tasksOf` selects. The component
+ * re-renders with every sample, about every 5 s.
+ */
 export const useMetrics = (tasksOf: TaskScope | null = null): LiveMetrics =>
   useLiveValue(useMetricsStore(tasksOf))
 

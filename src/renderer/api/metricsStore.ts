@@ -22,7 +22,7 @@ export interface LiveMetrics {
   readonly missing: ReadonlyMap<string, AppErrorData>
   /** Up to 15 minutes of samples per node, collected while the stream was open. */
   readonly trends: ReadonlyMap<string, readonly TrendPoint[]>
-  /** The sample time on the backend's clock. Null before the first sample. */
+  /** When the latest sample was taken, in epoch milliseconds on the backend's clock. Null if there is none yet. */
   readonly at: number | null
   /** The interval between samples. */
   readonly paceMs: number
@@ -32,7 +32,7 @@ export interface LiveMetrics {
 }
 
 export interface MetricsStore extends LiveValue<LiveMetrics> {
-  /** A copy that updates at most every 10 s, for sorting tables. */
+  /** The same metrics, updated at most every 10 s. Tables sort by these values so that rows do not jump. */
   readonly throttled: LiveValue<LiveMetrics>
   close(): void
 }

@@ -1,5 +1,5 @@
-// TanStack Query options for request/response data. Cluster-specific keys include the connection ID, so one cluster's
-// data is never shown for another. Live data uses streams instead (cluster.ts).
+// Defines the TanStack Query options for data that is fetched on request. For streamed data, see cluster.ts.
+// The keys of cluster queries include the connection ID, so that clusters never share cached data.
 import { queryOptions } from '@tanstack/react-query'
 import type { Client } from '../../shared/contract/index.ts'
 import { alertRule } from '../../shared/model/alert.ts'
@@ -37,7 +37,7 @@ export const appInfoQuery = (client: Client) =>
     staleTime: ({ state }) => (state.data?.secrets.persistent === false ? 5_000 : Infinity),
   })
 
-/** Which process runs the background jobs. */
+/** Reports which Swarmdeck process runs the background jobs, such as recording metrics and evaluating alerts. */
 export const backgroundQuery = (client: Client) =>
   queryOptions({
     queryKey: [...keys.app, 'background'],
@@ -51,7 +51,7 @@ export const templatesQuery = (client: Client) =>
     queryFn: ({ signal }) => client.templates.list(undefined, { signal }),
   })
 
-/** Endpoints discovered on this computer that could be added as connections. */
+/** The Docker endpoints that were discovered on this computer and can be added as connections. */
 export const discoveredEndpointsQuery = (client: Client) =>
   queryOptions({
     queryKey: keys.found,
@@ -99,8 +99,8 @@ export const nodeFailureQuery = (client: Client, connectionId: string, id: strin
   })
 
 /**
- * Single points of failure.
- * @param services the service count. Large swarms are polled less often.
+ * Lists the cluster's single points of failure.
+ * @param services the number of services in the swarm. A large swarm is polled less often.
  */
 export const singlePointsQuery = (client: Client, connectionId: string, services: number) =>
   queryOptions({
@@ -109,7 +109,7 @@ export const singlePointsQuery = (client: Client, connectionId: string, services
     refetchInterval: services > 300 ? 20_000 : 4_000,
   })
 
-/** @param services the service count. Large swarms are polled less often. */
+/** @param services the number of services in the swarm. A large swarm is polled less often. */
 export const exposureQuery = (client: Client, connectionId: string, services: number) =>
   queryOptions({
     queryKey: [...keys.connection(connectionId), 'exposure'],
@@ -124,10 +124,13 @@ export const nodeTasksQuery = (client: Client, connectionId: string, id: string)
     queryFn: ({ signal }) => client.nodes.tasks({ connectionId, node: id }, { signal }),
   })
 
-/** Details of the node's host. `route` is in the query key because the available details depend on how the node is reached. */
+/**
+ * Details of the server that runs the node. The available details depend on how Swarmdeck connects to the
+ * node, so the connection method (`route`) is part of the query key.
+ */
 export const nodeMachineQuery = (client: Client, connectionId: string, id: string, route: string) =>
   queryOptions({
-    // Not under the node's key, which is invalidated by every task change.
+    // Do not use `keys.node` here, or every task change on the node would refetch this query.
     queryKey: [...keys.connection(connectionId), 'machine', id, route],
     queryFn: ({ signal }) => client.nodes.machine({ connectionId, node: id }, { signal }),
     staleTime: 60_000,
@@ -165,7 +168,7 @@ export const recoveryQuery = (client: Client, connectionId: string) =>
     staleTime: 0,
   })
 
-/** The last known managers. Available while disconnected. */
+/** The managers that the swarm had when it was last reachable. This query also works while disconnected. */
 export const knownManagersQuery = (client: Client, connectionId: string) =>
   queryOptions({
     queryKey: [...keys.swarm(connectionId), 'knownManagers'],
@@ -208,7 +211,7 @@ export const gitLoginsQuery = (client: Client) =>
     queryFn: ({ signal }) => client.apps.logins(undefined, { signal }),
   })
 
-/** The users of the browser host. Polled to keep their last-used times current. */
+/** The people who have an access token. The list is polled to keep the last-used times current. */
 export const peopleQuery = (client: Client) =>
   queryOptions({
     queryKey: keys.people,
@@ -240,8 +243,8 @@ export const scheduleQuery = (client: Client, text: string, timeZone: string) =>
   })
 
 /**
- * How often a rule would have fired.
- * @param rule as JSON
+ * Reports how often an alert rule would have fired in the past.
+ * @param rule the alert rule, serialized as JSON
  */
 export const rulePreviewQuery = (client: Client, connectionId: string, rule: string) =>
   queryOptions({
@@ -272,7 +275,7 @@ export const loadPreviewQuery = (
     retry: false,
   })
 
-/** Roughly one refetch per new data point. */
+/** The refetch interval for each chart range. It roughly matches the time between two data points. */
 const METRICS_REFETCH_MS = {
   '15m': 10_000,
   '1h': 30_000,
@@ -372,7 +375,7 @@ export const objectNamesQuery = (client: Client, connectionId: string) =>
     retry: false,
   })
 
-/** Queries every node, which can be slow, so do not block rendering on it. */
+/** Lists the named volumes. This contacts every node and can be slow, so pages should not wait for it. */
 export const volumeNamesQuery = (client: Client, connectionId: string) =>
   queryOptions({
     queryKey: [...keys.connection(connectionId), 'volumeNames'],
@@ -387,7 +390,7 @@ export const volumeNamesQuery = (client: Client, connectionId: string) =>
     retry: false,
   })
 
-/** The log of a finished build never changes. */
+/** The log of a finished build never changes, so it is never refetched. */
 export const appBuildLogQuery = (client: Client, connectionId: string, build: number) =>
   queryOptions({
     queryKey: [...keys.apps(connectionId), 'log', build],

@@ -1,4 +1,5 @@
-// The transport to the always-on host. The local backend relays its frames over SSH.
+// The RPC transport to the always-on host, a Swarmdeck instance on a server. The local backend relays the
+// messages over SSH.
 import type { Client } from '../../shared/contract/index.ts'
 import { AppError, type AppErrorData } from '../../shared/errors.ts'
 import { TransportListeners } from '../../shared/rpc/transport.ts'
@@ -6,8 +7,8 @@ import { errorData } from './followStream.ts'
 import type { TransportOpener } from './transport.ts'
 
 /**
- * Transient errors include `port.closed` and `host.otherVersion`. Both occur while the always-on host
- * restarts or updates.
+ * Returns true if a retry may succeed. This includes `port.closed` and `host.otherVersion`, which occur while
+ * the always-on host restarts or updates.
  */
 const isTransient = ({ code, retryable }: AppError): boolean =>
   retryable || code === 'port.closed' || code === 'host.otherVersion'
@@ -53,7 +54,8 @@ export const createRelayedTransport =
           const data = errorData(error)
           const failure = AppError.fromData(data)
           onError(data)
-          // Treat permanent errors as `rpc.forbidden` to stop retries. Repeated failed logins can get this computer banned.
+          // Report a permanent error as `rpc.forbidden`, which stops the retries. The server could otherwise ban this
+          // computer for repeated failed SSH logins.
           reject(isTransient(failure) ? failure : new AppError('rpc.forbidden', data.message))
         })
         .finally(close)

@@ -7,7 +7,7 @@ import { followStream } from './followStream.ts'
 export interface LatestStreamItem<T> {
   /** null until the first item. */
   readonly value: T | null
-  /** The last error. `value` keeps the previous item. */
+  /** The stream's last error. After an error, `value` still holds the last item. */
   readonly error: AppErrorData | null
 }
 

@@ -22,7 +22,7 @@ export function openWebSocketTransport(
 
     socket.addEventListener('open', () => {
       resolve({
-        // A closing socket discards frames, which the transport contract allows.
+        // A closing socket silently discards frames. That is fine, because `send` does not guarantee delivery.
         send: (frame) => socket.send(frame),
         onMessage: (listener) => listeners.onMessage(listener),
         onClose: (listener) => listeners.onClose(listener),
@@ -44,7 +44,10 @@ export function openWebSocketTransport(
   })
 }
 
-/** Finds out why the WebSocket failed. Browsers hide its HTTP status, so this sends a REST request with the same token. */
+/**
+ * Finds out why the WebSocket connection failed. Browsers do not expose the HTTP status of the handshake, so
+ * this function sends a REST request with the same token.
+ */
 async function diagnoseFailure(token: string, page: string): Promise<AppError> {
   try {
     const response = await fetch(new URL('/api/connections', page), {

@@ -1,4 +1,5 @@
-// Node cannot detect named exports in xterm's main files. These ESM builds have them but lack types.
+// Swarmdeck imports xterm's ESM builds, because Node cannot detect the named exports of the default builds.
+// The ESM builds come without types, so the types are declared here.
 declare module '@xterm/headless/lib-headless/xterm-headless.mjs' {
   export { Terminal } from '@xterm/headless'
 }

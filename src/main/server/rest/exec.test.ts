@@ -198,7 +198,7 @@ describe('access', { timeout: 30_000 }, () => {
       await get('/api/automation'),
       await get(`/api/automation/${id}/runs`),
       await admin.actions.audit({}),
-      // These fields are included in alerts and webhooks.
+      // These fields must not contain the secret, because alerts and webhooks include them.
       [run.detail, run.log],
       app.logged,
     ]

@@ -451,7 +451,7 @@ it('survives a request that is not HTTP', async () => {
   expect((await request('GET', '/api/connections')).status).toBe(200)
 })
 
-/** fetch forbids setting Host and Origin. */
+/** Sends the request with node:http, because fetch cannot set the Host and Origin headers. */
 function rawStatus(path: string, headers: Record<string, string>): Promise<number | undefined> {
   return new Promise((resolve, reject) => {
     httpRequest({ port: host.port, path, headers }, (response) => {

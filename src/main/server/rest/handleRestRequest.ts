@@ -1,4 +1,5 @@
-// Finds the route for a request, runs it and sends the response. The token, Host and Origin are already checked.
+// Finds the route for a REST request, runs it and sends the response. The web server has already checked the
+// token and the Host and Origin headers.
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Client } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -10,7 +11,7 @@ import { type RestResponse, sendData, sendError, sendJson, sendText } from './re
 import type { Route } from './route.ts'
 import { routes } from './routes.ts'
 
-/** Never rejects. */
+/** Never rejects, because every error is sent to the client as a response. */
 export async function handleRestRequest(
   client: Client,
   log: Log,
@@ -43,14 +44,14 @@ export async function handleRestRequest(
     // code.
     if (appError !== error) log('error', appError.message, { error })
     if (error instanceof MethodNotAllowed) response.setHeader('allow', error.allowed.join(', '))
-    // The unread part of the body must not be parsed as the next request.
+    // Close the connection if part of the body is unread. Otherwise the rest would be parsed as a new request.
     if (!request.complete) response.setHeader('connection', 'close')
     if (!response.headersSent) return sendError(response, appError)
     response.end(`# ${appError.message} ${appError.hint}\n`, () => response.destroy())
   }
 }
 
-/** Carries the methods for the Allow header. */
+/** An HTTP 405 error. `allowed` lists the supported methods for the response's Allow header. */
 class MethodNotAllowed extends AppError {
   readonly allowed: readonly string[]
   constructor(method: string, path: string, allowed: readonly string[]) {
@@ -100,9 +101,9 @@ function match(pattern: readonly string[], segments: readonly string[]): Record<
 }
 
 /**
- * Pagination for lists: `?limit=N`, then `?limit=N&after=NEXT`.
- * Returns the response unchanged if it is not a list or if neither parameter is set.
- * @throws AppError `input.invalid`
+ * Returns one page of a list. `?limit=N` sets the page size, and `?after` takes the `next` value from the
+ * previous page. Returns the response unchanged if it is not a list or if neither parameter is set.
+ * Throws `input.invalid` if the limit is invalid or the `after` item is no longer in the list.
  */
 function paginate(response: RestResponse, query: URLSearchParams): RestResponse {
   const [limit, after] = [query.get('limit'), query.get('after')]
@@ -123,7 +124,7 @@ function paginate(response: RestResponse, query: URLSearchParams): RestResponse 
   return { ...response, data, extra: { ...response.extra, next: cursorOf(data.at(-1), from + pageSize - 1) } }
 }
 
-/** The cursor is the item's ID. An item without an ID uses its name, or its index if it has no name. */
+/** Returns an item's pagination cursor: its ID, or else its name, or else its 1-based position. */
 function cursorOf(item: unknown, index: number): string {
   const { id, name } = recordOf(item)
   return textOf(id) || textOf(name) || String(index + 1)

@@ -1,4 +1,4 @@
-// Checks the responses of the demo against the OpenAPI document that the host serves.
+// Checks that the REST responses for the demo swarm match the OpenAPI document.
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { z } from 'zod'
 import { getPath, isRecord, recordOf, type Json } from '../../../shared/util/json.ts'
@@ -17,12 +17,13 @@ beforeAll(async () => {
   app = await testApp()
   host = await startTestHost(app.handlers, { people: app.people })
   await app.handlers.connections.openDemo(undefined, app.context)
-  // The demo starts without automation rules or runs.
+  // Create and run an automation rule, because the demo has none and the rule routes need data to return.
   const actions = [{ kind: 'service.scale', service: 'shop_web', replicas: 4 }]
   await sendRequest(host, 'POST', '/api/automation', { name: 'Scale', schedule: 'weekdays at 8', actions })
   await sendRequest(host, 'POST', await fillPath('/api/automation/:id/run'))
   const { text } = await sendRequest(host, 'GET', '/api/openapi.json')
-  // Zod resolves references only in `$defs`. Closing the objects makes an undocumented field fail the test.
+  // Rewrite the references, because Zod resolves them only in `$defs`. Also forbid additional properties, so
+  // that an undocumented field fails the test.
   document = JSON.parse(text.replaceAll('#/components/schemas/', '#/$defs/'), (_, value: unknown) =>
     isRecord(value) && value['type'] === 'object' && 'properties' in value
       ? { additionalProperties: false, ...value }
@@ -41,7 +42,7 @@ function findMismatches(value: unknown, description: unknown, type = 'applicatio
   return z.fromJSONSchema(root).safeParse(value).error?.issues ?? []
 }
 
-/** Replaces each path parameter with the first item of the list above it. */
+/** Fills in each path parameter. For example, `/nodes/:node` uses the first item that `/nodes` returns. */
 async function fillPath(path: string): Promise<string> {
   const [, list, rest] = /^(.*?)\/:\w+(.*)$/.exec(path) ?? []
   if (list === undefined) return path

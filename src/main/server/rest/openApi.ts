@@ -56,7 +56,10 @@ export function buildOpenApi(
 
 const asJson = (schema: Json): Json => ({ 'application/json': { schema } })
 
-/** Generated clients name their methods after this ID, so it is derived from the path, which never changes. */
+/**
+ * Derives the OpenAPI operation ID from the method and the path. The ID must stay stable, because generated
+ * clients use it as a method name.
+ */
 const toOperationId = ({ method, path }: Route): string =>
   method.toLowerCase() +
   path

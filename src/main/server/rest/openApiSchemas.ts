@@ -42,7 +42,7 @@ const components = {
 export class SchemaCollector {
   readonly #pending: { readonly schema: z.core.$ZodType; readonly target: Json }[] = []
 
-  /** Returns an empty object, which `convert` fills with the JSON Schema. */
+  /** Returns an empty placeholder object. A later call to `convert` fills it with the JSON Schema. */
   add(schema: z.core.$ZodType): Json {
     const target = {}
     this.#pending.push({ schema, target })
@@ -55,7 +55,7 @@ export class SchemaCollector {
     for (const [id, schema] of Object.entries(components)) metadata.add(schema, { id })
     for (const schema of action.options) metadata.add(schema, { id: `Action.${schema.shape.kind.value}` })
     const all = z.object(Object.fromEntries(this.#pending.map(({ schema }, index) => [index, schema])))
-    // Input mode leaves objects open, so that a new response field does not break clients.
+    // With `io: 'input'`, objects allow additional properties, so a new response field does not break clients.
     const text = JSON.stringify(
       z.toJSONSchema(all, { io: 'input', unrepresentable: 'any', metadata, override }),
     )
@@ -81,12 +81,13 @@ function override({
   zodSchema: unknown
   jsonSchema: z.core.JSONSchema.BaseSchema
 }): void {
-  // JSON Schema has no regular expression flags, and the pattern would reject valid values without them.
+  // Drop patterns that use flags. JSON Schema does not support flags, so such a pattern would reject valid
+  // values.
   if (zodSchema instanceof z.ZodString && zodSchema.def.checks?.some(hasRegexFlags)) {
     delete jsonSchema.pattern
     delete jsonSchema.allOf
   }
-  // Zod repeats these constraints for every timestamp and integer.
+  // Zod adds these constraints to every timestamp and integer. Remove them to keep the document small.
   if (jsonSchema.format === 'date-time') delete jsonSchema.pattern
   if (jsonSchema.minimum === Number.MIN_SAFE_INTEGER) delete jsonSchema.minimum
   if (jsonSchema.maximum === Number.MAX_SAFE_INTEGER) delete jsonSchema.maximum

@@ -1,4 +1,5 @@
-// Runs an action and waits for its operation. An operation that does not succeed becomes an error response.
+// Runs an action for a REST request and waits for the resulting operation to finish. If the operation does
+// not succeed, the request gets an error response.
 import { z } from 'zod'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { AppError, type ErrorCode } from '../../../shared/errors.ts'
@@ -9,7 +10,7 @@ import { connectionQuery, parseQuery, resolveConnection, type RestRequest } from
 export { operation as operationResult } from '../../../shared/model/operation.ts'
 
 const POLL_INTERVAL_MS = 250
-/** The default `wait` for routes that wait for their operation to finish. A few routes use a different value. */
+/** The default for the `wait` parameter on most routes that respond only after their operation finishes. */
 export const LONG_WAIT_SECONDS = 120
 
 /** An operation that did not succeed. */
@@ -56,13 +57,13 @@ export function waitFromQuery(request: RestRequest, defaultSeconds = 0): Wait {
   return { seconds, isDeadline: seconds > 0 }
 }
 
-/** Timing out is an error only if the request specified `wait`. */
+/** Converts the `wait` field of a request body. A timeout is an error only if the field is set and above 0. */
 export const waitFromBody = (wait: number | undefined, defaultSeconds: number): Wait => ({
   seconds: wait ?? defaultSeconds,
   isDeadline: wait !== undefined && wait > 0,
 })
 
-/** Runs an action and waits up to `?wait` seconds for it to finish. `seconds` applies if `?wait` is omitted. */
+/** Runs an action and waits for it to finish. The `wait` query parameter overrides the default `seconds`. */
 export async function runAction(request: RestRequest, action: ActionInput, seconds = 0): Promise<Operation> {
   const wait = waitFromQuery(request, seconds)
   const connectionId = await resolveConnection(request)
@@ -71,7 +72,8 @@ export async function runAction(request: RestRequest, action: ActionInput, secon
 }
 
 /**
- * Returns the operation when it has finished or the wait is over. Throws `OperationError` if it did not succeed.
+ * Waits until the operation finishes or the time is up. Throws `OperationError` if the operation finished
+ * without success, or if it is still running and `isDeadline` is set.
  * @param toErrorData builds the `data` of the error response
  */
 export async function waitForOperation(

@@ -9,7 +9,7 @@ import { rejectUnknownFields } from './unknownField.ts'
 export const MIB = 1024 * 1024
 
 export interface RestRequest {
-  /** Calls the contract with the permissions of the request's token. */
+  /** Calls API methods with the permissions of the request's token. */
   readonly client: Client
   /** Returns the decoded path parameter `:name`. */
   readonly param: (name: string) => string
@@ -37,7 +37,7 @@ export function parseQuery<S extends z.ZodObject>(schema: S, { query }: RestRequ
 
 export const connectionQuery = z.object({ connection: z.string().optional() })
 
-/** Returns `?connection=ID`, or the ID of the only saved connection. */
+/** Returns the `connection` query parameter. It may be omitted if exactly one connection is saved. */
 export async function resolveConnection({ query, client, signal }: RestRequest): Promise<string> {
   const requestedId = query.get('connection')
   if (requestedId !== null && requestedId !== '') return requestedId

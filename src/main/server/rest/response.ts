@@ -20,7 +20,7 @@ export const data = (value: unknown, extra?: Json): RestResponse => ({
 /** Failures to reach a host or Docker are not the caller's fault, so they all map to 502. */
 type ConnectionErrorCode = Extract<ErrorCode, `${'ssh' | 'docker' | 'tls'}.${string}`>
 
-/** Exhaustive, so that a new error code does not compile without a status. */
+/** The HTTP status of each error code. The type makes it a compile error to add a code without a status. */
 const statuses: Readonly<Record<Exclude<ErrorCode, ConnectionErrorCode>, number>> = {
   'input.invalid': 400,
   'connection.ambiguous': 400,
@@ -130,7 +130,7 @@ async function* toJsonChunks(items: readonly unknown[], extra: object): AsyncGen
   yield `],${JSON.stringify({ count: items.length, ...extra }).slice(1)}\n`
 }
 
-/** `{"success":false,"error":"…","code":"…","hint":"…"}`, with `field`, `details` and `data` if the error has them. */
+/** Sends an error as JSON. `field`, `details` and `data` are included only if the error has them. */
 export function sendError(
   response: ServerResponse,
   error: AppError & { readonly data?: unknown },

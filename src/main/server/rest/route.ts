@@ -4,15 +4,18 @@ import type { RestResponse } from './response.ts'
 
 type HttpMethod = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
 
-/** The schemas only document the route. Validation is left to `run`, which may need to normalize values first. */
+/**
+ * The schemas are used only for the OpenAPI document. `run` must validate the request itself, because some
+ * routes normalize values before validating them.
+ */
 export interface Handler {
   /** Path parameters that are not listed here are plain strings. */
   readonly params?: z.ZodObject
   readonly query?: z.ZodObject
   readonly body?: z.ZodType
-  /** The schema of `data` in the response, or the kind of a response that has no envelope. */
+  /** The schema of the response's `data` field. Use `text` or `document` for a response without that field. */
   readonly result: z.ZodType | Exclude<RestResponse['kind'], 'data'>
-  /** The response fields next to `data`. */
+  /** The schemas of additional top-level fields in the response. */
   readonly extra?: z.ZodRawShape
   /** Defaults to 1 MiB. */
   readonly maxBodyBytes?: number

@@ -1,4 +1,5 @@
-// Maps a route to a contract method or an action. Each path parameter fills the input field of the same name.
+// Maps a REST route to an RPC method or an action. Each path parameter is passed as the input field with the
+// same name.
 import { z } from 'zod'
 import { action, type ActionKind } from '../../../shared/actions/index.ts'
 import type { Contract, Method, OutputOf } from '../../../shared/contract/define.ts'
@@ -15,9 +16,9 @@ type ResultField<M> = M extends Method ? keyof OutputOf<M> & string : never
 interface CallOptions<M> extends Pick<Handler, 'status'> {
   /** The schema of the request body. If omitted, the body is ignored. */
   readonly body?: z.ZodType<Json>
-  /** Constant input fields. */
+  /** Input fields that have the same value for every request. */
   readonly fixed?: Json
-  /** Responds with this field of the result. */
+  /** If set, the response contains only this field of the method's result. */
   readonly pick?: ResultField<M>
   /**
    * If set, a method that makes changes is canceled when the caller disconnects. Read-only methods are
@@ -64,14 +65,14 @@ export function call<D extends keyof AppContract, N extends keyof AppContract[D]
 }
 
 interface ActOptions extends Pick<Handler, 'status'> {
-  /** The default for `?wait`. */
+  /** How long to wait for the action to finish if the request has no `wait` parameter. */
   readonly waitSeconds?: number
   readonly ignoreBody?: true
   /** Runs before the input is validated. */
   readonly precondition?: (request: RestRequest) => Promise<unknown>
 }
 
-/** Runs an action and responds with its operation. The body holds the fields that are not in the path. */
+/** Maps a route to an action. The action's fields come from the path parameters and the request body. */
 export function act(
   kind: ActionKind,
   { waitSeconds, ignoreBody, precondition, ...options }: ActOptions = {},

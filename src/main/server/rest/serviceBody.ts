@@ -10,7 +10,7 @@ const shorthandSchema = z.looseObject({
   ports: z.array(z.unknown()).optional(),
 })
 
-/** Describes the bodies that `parseServiceBody` accepts. */
+/** The request body schema for the OpenAPI document. `parseServiceBody` does the actual validation. */
 export const serviceBody = z.object({ ...serviceDraft.shape, ...shorthandSchema.shape })
 
 /**
@@ -39,7 +39,7 @@ function modeOf(mode: z.infer<typeof shorthandSchema>['mode'], replicas: number)
 const toEnvList = (env: Readonly<Record<string, string>>): unknown[] =>
   Object.entries(env).map(([name, value]) => ({ name, value }))
 
-/** Splits `NAME=value` at the first `=`. Other types are left for the draft schema to validate. */
+/** Splits `NAME=value` at the first `=`. An entry that is not a string is returned unchanged. */
 function parseEnvEntry(entry: unknown): unknown {
   if (typeof entry !== 'string') return entry
   const equals = entry.indexOf('=')

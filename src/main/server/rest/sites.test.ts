@@ -3,7 +3,7 @@ import { personDraft } from '../../../shared/model/person.ts'
 import { testApp } from '../../../testing/appFixture.ts'
 import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
 
-it('reports the demo’s site without a lookup, only to its stack, until checks are turned off', async () => {
+it('reports the demo site without a DNS lookup, hides it from other stacks, and stops when checks are off', async () => {
   const resolve = vi.fn<() => Promise<never>>(() => Promise.reject(new Error('unexpected lookup')))
   const app = await testApp({ siteChecks: { resolve } })
   const host = await startTestHost(app.handlers, { people: app.people })

@@ -66,7 +66,7 @@ const deploy = (
 const compose = 'services: {web: {image: nginx}}'
 
 describe('POST /api/swarm/deploy-stack', () => {
-  it('passes acceptDataLoss on, and reports a missing one as a conflict', async () => {
+  it('forwards acceptDataLoss, and reports a conflict if it is required but missing', async () => {
     const { calls } = await deploy({ name: 'shop', compose, acceptDataLoss: true })
     expect(calls[2]?.input).toMatchObject({ action: { kind: 'stack.deploy', acceptDataLoss: true } })
     expect(statusOf('data.atRisk')).toBe(409)

@@ -1,9 +1,10 @@
-// Rejects unknown fields. Otherwise they would be dropped silently and the request would appear to succeed.
+// Rejects unknown fields in REST requests. Otherwise a misspelled field would be ignored, and the request
+// would appear to succeed.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { findClosest } from '../../core/compose/validate/suggest.ts'
 
-/** Maps Docker field names to Swarmdeck field names. The keys are normalized to lowercase letters. */
+/** Maps Docker's field names to Swarmdeck's, for "Did you mean" hints. Keys contain only lowercase letters. */
 const dockerAliases: Readonly<Record<string, string>> = {
   driveropts: 'options',
   opts: 'options',
@@ -12,7 +13,7 @@ const dockerAliases: Readonly<Record<string, string>> = {
   environment: 'env',
 }
 
-/** Throws `input.invalid` for the first field, at any depth, that is not in `schema`. Null counts as omitted. */
+/** Throws `input.invalid` if `value` has a field, at any depth, that `schema` lacks. Null fields are ignored. */
 export function rejectUnknownFields(
   schema: z.core.$ZodType,
   value: unknown,

@@ -22,7 +22,7 @@ describe.skipIf(!hasLab)('REST on a real swarm', () => {
   let rest: RestClient
 
   beforeAll(async () => {
-    // The host key of node3 stays unknown.
+    // Trust the host keys of node1 and node2 only, so that Swarmdeck cannot connect to node3.
     lab = await labApp([1, 2])
     host = await startTestHost(lab.app.handlers)
     rest = restClient(host)

@@ -1,4 +1,4 @@
-// A button that opens an action's dialog. If the action is not possible, it is disabled and shows the reason.
+// A button that opens an action's dialog. If the action is not possible, the button is disabled and shows why.
 import { Button } from '@mantine/core'
 import type { ReactNode } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
@@ -14,7 +14,7 @@ export interface ActionButtonProps {
   /** Why this action is disabled. Cluster-wide reasons, such as a lost connection, are checked automatically. */
   readonly disabledReason?: string | null
   readonly size?: 'xs' | 'sm'
-  /** Use for at most one button per view. */
+  /** Highlights the button. A view should have at most one primary button. */
   readonly isPrimary?: boolean
 }
 

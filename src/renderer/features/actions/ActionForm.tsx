@@ -35,13 +35,13 @@ export interface ActionFormProps {
   readonly onAccepted?: (operations: readonly Operation[]) => void
   /** The button label to show until the preview has loaded. */
   readonly confirm: string
-  /** Replaces the label of the checkbox that accepts the data risks. */
+  /** A custom label for the checkbox with which the user accepts possible data loss. */
   readonly consentLabel?: string
   /** The title to show until the preview has loaded. By default, it is derived from the actions. */
   readonly provisional?: string
   /** Pass false while a field is invalid or unchanged, to hide the preview and disable the button. */
   readonly isReady?: boolean | ((isLater: boolean) => boolean)
-  /** True while a required checkbox is unchecked. The preview is still shown. */
+  /** Pass true while a required checkbox is unchecked. This blocks submission but still shows the preview. */
   readonly held?: boolean
   /** True while the input is being debounced. The last preview stays visible, and submission is delayed. */
   readonly settling?: boolean
@@ -93,7 +93,7 @@ export function ActionForm(props: ActionFormProps) {
   const [changesFile, setChangesFile] = useState(
     !isEditing || ('stackFile' in actions[0] && actions[0].stackFile === true),
   )
-  const [previewActions, known] = useMemo(
+  const [previewActions, cacheKeyActions] = useMemo(
     () => [withStackFile(actions, changesFile), withStackFile(keptAs, changesFile)],
     [actions, keptAs, changesFile],
   )
@@ -105,16 +105,16 @@ export function ActionForm(props: ActionFormProps) {
     isCurrent,
     error,
     retry,
-  } = usePreview(connectionId, previewActions, prepared && !settling, known)
+  } = usePreview(connectionId, previewActions, prepared && !settling, cacheKeyActions)
   const preview = prepared ? latestPreview : null
   const run = useRunActions(connectionId, onAccepted)
   const blocked = useDialogBlock(connectionId, actions)
-  // An action that needs a typed confirmation cannot run unattended.
+  // An action cannot be scheduled if the user has to confirm it by typing a name.
   const canSchedule = mayRepeatAll && (preview?.typedName ?? null) === null
   const isLater = isEditing || (canSchedule && kind !== 'now')
   const { onLater } = props
   useEffect(() => onLater?.(isLater), [onLater, isLater])
-  // With autoscaling, the replica count is not known in advance.
+  // An autoscaling rule has no fixed replica count, so the preview's title and consequences do not apply.
   const isAutoscaling = isLater && kind === 'load'
   const title = isAutoscaling
     ? `Scale ${targetOf(actions[0])} by load`
@@ -124,7 +124,7 @@ export function ActionForm(props: ActionFormProps) {
       provisionalTitle(actions))
   useEffect(() => {
     onTitle?.(title)
-    // Run only when the title changes, not for a new callback.
+    // Omit `onTitle` from the dependencies, so that the effect runs only when the title changes.
     // oxlint-disable-next-line react/exhaustive-deps
   }, [title])
 
@@ -139,7 +139,7 @@ export function ActionForm(props: ActionFormProps) {
   const canRecheck = refusal !== null && (run.error === null || refusal.code === 'engine.conflict')
   const content =
     typeof children === 'function' ? children({ preview, refusal, kind: isLater ? kind : 'now' }) : children
-  // A consent checkbox goes below the consequences that it refers to.
+  // Fields normally come first. If they include a consent checkbox, show them below the list of consequences.
   const isFieldsFirst = hasField && props.held === undefined
   return (
     <ConfirmForm
@@ -231,9 +231,9 @@ const withStackFile = (
   [first, ...rest]: readonly [ActionInput, ...ActionInput[]],
   stackFile: boolean,
 ): readonly [ActionInput, ...ActionInput[]] => {
-  const prepared = (each: ActionInput): ActionInput =>
+  const withFlag = (each: ActionInput): ActionInput =>
     CHANGES_STACK_FILE.has(each.kind) ? Object.assign({}, each, { stackFile }) : each
-  return [prepared(first), ...rest.map(prepared)]
+  return [withFlag(first), ...rest.map(withFlag)]
 }
 
 export interface RunActions {
@@ -257,7 +257,7 @@ interface RunState {
 }
 const idle: RunState = { busy: false, accepted: [], error: null, errorTitle: undefined }
 
-/** @param onDone called once Docker has accepted all actions. The tray then shows their progress. */
+/** @param onDone called once Docker has accepted all actions, which may still be in progress */
 export function useRunActions(
   connectionId: string,
   onDone: (operations: readonly Operation[]) => void,
@@ -311,7 +311,7 @@ const MIN_REFETCH_MS = 1_500
 /**
  * Loads the previews of the actions and merges them into one.
  * @param enabled false while a field is invalid
- * @param keptAs the same actions without tokens and keys, used as the cache key
+ * @param redactedActions the same actions without tokens and keys, used as the cache key
  */
 export function usePreview(
   connectionId: string,
@@ -338,7 +338,7 @@ export function usePreview(
   const previews = results.flatMap((result) => result.data ?? [])
   const failedQuery = results.find((result) => result.error !== null)
   const signature = previews.map((each) => each.asOf).join()
-  // Depend on the previews' timestamps, so that the merged preview keeps its identity between renders.
+  // `previews` is a new array on every render, so depend on the previews' timestamps instead.
   // oxlint-disable-next-line react/exhaustive-deps
   const merged = useMemo(() => mergePreviews(actions, previews), [actions, signature, previews.length])
   const [lastPreview, setLastPreview] = useState<ActionPreview | null>(null)

@@ -24,8 +24,8 @@ export function useDataConsent(
   previewRisks: readonly DataRisk[] | undefined,
   refusal: AppErrorData | null,
 ): DataConsent {
-  // The risks in an error are never refreshed. Track the ones that the user has since fixed by pinning a
-  // service to a node.
+  // Unlike the preview, an error's list of risks is never refreshed. Remember which risks the user has since
+  // fixed with a placement constraint, so that they can be hidden.
   const [resolved, setResolved] = useState<readonly { refusal: AppErrorData | null; text: string }[]>([])
   const errorRisks = (dataRiskDetails.safeParse(refusal?.details).data?.dataRisks ?? []).filter(
     ({ text }) => !resolved.some((each) => each.refusal === refusal && each.text === text),

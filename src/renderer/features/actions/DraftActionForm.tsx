@@ -1,4 +1,4 @@
-// An ActionForm whose action is built from fields. The preview is requested after a pause in typing.
+// An ActionForm for an action that is built from form fields. The preview loads when the user stops typing.
 import { useDebouncedValue } from '@mantine/hooks'
 import { useMemo } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
@@ -13,13 +13,13 @@ export interface DraftActionFormProps extends Omit<
 > {
   /**
    * The action to preview and run, compared by value. Pass undefined while the fields are invalid.
-   * If the action can be saved as an automation rule, always pass it and set `isReady` to false instead. The
-   * form needs the action's kind to offer triggers.
+   * Exception: if the action can be saved as an automation rule, always pass it and set `isReady` to false
+   * instead. The form needs the kind of the action to offer the scheduling options.
    */
   readonly action: ActionInput | undefined
   /** If false, there is no preview and the button is disabled. */
   readonly isReady?: boolean
-  /** Placeholder values for the action's secret fields, which keep secrets out of the preview's cache key. */
+  /** Placeholders for the action's secret fields. The preview's cache key uses them instead of the secrets. */
   readonly masked?: Readonly<Record<string, unknown>>
 }
 

@@ -4,7 +4,7 @@ import { health, reason } from '../../../testing/renderer/apiFixtures.ts'
 import { accessibilityFindings, renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { FindingNotice } from './FindingNotice.tsx'
 
-it('shows a matching finding with its cause and remedy, and no findings about other objects', async () => {
+it('shows a matching health problem with its cause and fix, and ignores the problems of other objects', async () => {
   const mesh = reason({
     kind: 'meshMissing',
     text: 'published ports of web do not answer on node2',

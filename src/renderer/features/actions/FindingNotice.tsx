@@ -8,7 +8,7 @@ import { capitalize } from '../../../shared/text/strings.ts'
 
 export interface FindingNoticeProps {
   readonly kind: HealthReason['kind']
-  /** A node id or service id. Null for a cluster-wide finding. */
+  /** The ID of the affected node or service. Null for a problem of the whole cluster. */
   readonly id: string | null
 }
 

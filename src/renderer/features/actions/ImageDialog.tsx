@@ -1,5 +1,4 @@
-// A dialog that changes the image of one service or updates the images of several services. It previews
-// the update.
+// A dialog that changes the image of one service, or updates the images of several services.
 import { Checkbox, Select, TextInput } from '@mantine/core'
 import { useDebouncedValue } from '@mantine/hooks'
 import { useMemo, useState } from 'react'
@@ -29,8 +28,8 @@ const versions = [
 ] as const
 
 /**
- * If the user chose no new image, the action uses the tag that the service has at run time.
- * With a fixed tag, an automation rule could revert a later release.
+ * If no new image was chosen, defaults to the newest build of whichever tag the service has when the action
+ * runs. If today's tag were saved in an automation rule, the rule could later undo a newer release.
  */
 function withDefaults(action: ChangeImage): ChangeImage {
   if (action.newest === undefined && action.image !== action.from) return action
@@ -40,8 +39,8 @@ function withDefaults(action: ChangeImage): ChangeImage {
 export interface ImageDialogProps {
   readonly connectionId: string
   /**
-   * If there are several actions, the dialog can only refresh or upgrade each service's tag. It cannot
-   * change image names.
+   * One action per service. With several services, the user can update the image versions but cannot enter
+   * another image name.
    */
   readonly actions: Actions
   readonly onTitle: (title: string) => void
@@ -55,7 +54,8 @@ export function ImageDialog({ actions: all, ...common }: ImageDialogProps) {
   ])
   const [firstAction] = baseActions
   const isSingleService = baseActions.length === 1
-  // The actions of a saved rule may have different options, so override only the options that the user changes.
+  // Track only the options that the user changes. In a saved automation rule, each action may have different
+  // options, and those must not be overwritten.
   const noChoices: Pick<ChangeImage, 'newest' | 'withRegistryAuth'> = {}
   const form = useFormState({
     initial: { image: firstAction.image, choices: noChoices },

@@ -1,4 +1,4 @@
-// Scales services. The preview updates as the replica count is typed.
+// The dialog for scaling services. Its preview updates while the user types the replica count.
 import { Group, NumberInput } from '@mantine/core'
 import { useDebouncedValue } from '@mantine/hooks'
 import { useMemo, useState } from 'react'

@@ -1,4 +1,4 @@
-// A checkbox that also applies a service change to its stack file, with a diff.
+// A checkbox for also writing a service change to the stack file. The user can expand a diff of the file.
 import { Button, Checkbox } from '@mantine/core'
 import { lazy, Suspense, useState } from 'react'
 import type { ActionPreview } from '../../../shared/model/operation.ts'

@@ -1,4 +1,4 @@
-// Warns about the risks of running an action unattended, and offers a one-click fix.
+// Warns about the risks of updating a service from an automation rule, and offers to set up automatic rollback.
 import { Button } from '@mantine/core'
 import { useMutation } from '@tanstack/react-query'
 import type { ActionPreview } from '../../../shared/model/operation.ts'

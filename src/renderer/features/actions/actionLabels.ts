@@ -3,7 +3,7 @@ import { formatList } from '../../ui/format.ts'
 import { verbOf, type ActionInput } from '../../../shared/actions/index.ts'
 import type { ActionPreview, Consequence } from '../../../shared/model/operation.ts'
 
-/** The target's name or id, as given in the action. */
+/** Returns a label for the action's target, usually the name or ID that the action contains. */
 export function targetOf(action: ActionInput): string {
   if ('service' in action) return action.service
   if (action.kind === 'image.build') return action.image
@@ -14,7 +14,7 @@ export function targetOf(action: ActionInput): string {
     )
   if (action.kind === 'image.pull') return action.image
   if (action.kind === 'image.prune') return namesOf(action.nodes, 'nodes')
-  // The action has only the node id. The preview supplies the name.
+  // This action has only a node ID, so use a generic label until the preview supplies the hostname.
   if (action.kind === 'swarm.renewAddress') return 'this manager'
   if (action.kind === 'cluster.rebuild') return 'from a backup'
   if ('app' in action) return action.app
@@ -94,7 +94,7 @@ export function mergePreviews(
   }
 }
 
-/** Removes duplicates, because every preview repeats the consequences that apply to the whole group. */
+/** Removes duplicates. In a bulk action, the previews of several targets can list the same consequence. */
 const deduplicate = (all: readonly Consequence[]): Consequence[] => [
   ...new Map(all.map((each) => [`${each.text}${each.detail}`, each])).values(),
 ]

@@ -1,4 +1,4 @@
-// Finds a service's earlier images in its recorded updates.
+// Finds the images that a service ran before, based on its recorded update events.
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 
 export interface EarlierImage {

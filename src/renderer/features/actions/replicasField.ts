@@ -1,7 +1,7 @@
 import { replicaCount } from '../../../shared/model/serviceSpec.ts'
 import type { Validated } from '../../ui/form/validation.ts'
 
-/** Validates a NumberInput value, which is a string while the input is not a number. */
+/** Validates the replica count. Mantine's NumberInput passes a string if its text is not a valid number. */
 export function parseReplicas(typed: string | number): Validated<number> {
   const text = String(typed).replaceAll(',', '').trim()
   const parsed = replicaCount.safeParse(text === '' ? undefined : Number(text))

@@ -266,7 +266,7 @@ describe('changing the image', () => {
   const current = `nginx:1.27@sha256:${'a'.repeat(64)}`
   const update = { kind: 'service.image', service: 'web', image: current, from: current } as const
 
-  it('follows the tag of the service until another tag is typed', async () => {
+  it('uses the current tag of the service until another tag is typed', async () => {
     const { ask: previewMock } = open([update])
     const previewed = () => previewMock.mock.lastCall?.[0].action
     await waitFor(() => expect(previewed()).toMatchObject({ image: 'nginx:1.27', newest: 'build' }))
@@ -331,7 +331,7 @@ describe('an action that leaves data behind', () => {
     ])
   })
 
-  it('needs no confirmation once the service of a refused action is pinned', async () => {
+  it('needs no confirmation after the user fixes the rejected action with a placement constraint', async () => {
     const dataRisks = [{ ...risk, pin: { node: 'node2', from: [], to: ['node.hostname==node2'] } }]
     const { run } = open([restart], { preview: () => preview({ confirm: 'Restart' }) })
     run.mockRejectedValueOnce(new AppError('data.atRisk', 'Nothing was changed.', { details: { dataRisks } }))

@@ -19,7 +19,7 @@ import {
   type ClusterSnapshot,
 } from '../../api/cluster.ts'
 
-/** `cluster` requires the operator role and a token that is not limited to specific stacks. */
+/** A role, or `cluster`, which means the operator role with a token that is not limited to specific stacks. */
 export type RequiredAccess = Role | 'cluster'
 
 export function getRequiredAccess(actions: readonly ActionInput[]): RequiredAccess {
@@ -54,14 +54,14 @@ const worksWithoutSwarm: ReadonlySet<ActionKind> = new Set<ActionKind>([
   'swarm.startEngine',
 ])
 
-/** Like `useBlocked`, but ignores swarm errors. */
+/** Like `useBlocked`, but allows changes even if the host has no swarm or its swarm is broken. */
 export function useBlockedWithoutSwarm(): string | null {
   const transport = useTransportStatus()
   const reason = useClusterSelect((state) => getBlockedReason({ ...state, problem: null }, 'cluster'))
   return transport.state === 'open' ? reason : 'The page has lost its connection to Swarmdeck'
 }
 
-/** Like `useBlocked`, for dialogs, which render outside the cluster context. */
+/** Like `useBlocked`, but takes a connection ID, because dialogs are rendered outside of ClusterContext. */
 export function useDialogBlock(connectionId: string, actions: readonly ActionInput[]): string | null {
   const transport = useTransportStatus()
   const { list } = useConnections()

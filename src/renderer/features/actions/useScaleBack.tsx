@@ -1,4 +1,4 @@
-// The "Scale back at" field, which creates a one-time rule that restores the current replica count.
+// The "Scale back at" field. It schedules a one-time automation rule that restores the current replica count.
 import { TextInput } from '@mantine/core'
 import { useDebouncedValue } from '@mantine/hooks'
 import { useQuery } from '@tanstack/react-query'
@@ -15,7 +15,7 @@ interface ScaleBack {
   readonly field: ReactNode
   /** True if the field is empty or holds a valid time. */
   readonly isReady: boolean
-  /** Creates rules that undo these scale operations at the entered time. */
+  /** Creates automation rules that undo these scale operations at the time that the user entered. */
   readonly save: (operations: readonly Operation[]) => void
 }
 

@@ -1,5 +1,5 @@
-// Some actions require the user to type a name to confirm. This adds the typed name to the action. The
-// main process checks it too, because confirmation may have become necessary after the dialog opened.
+// Adds the name that the user typed as confirmation to a `swarm.leave` action. The main process checks the
+// name again, because a confirmation may have become necessary after the dialog opened.
 import type { ActionInput } from '../../../shared/actions/index.ts'
 
 /** @param typed the name that the user typed, or an empty string if no confirmation was required */

@@ -1,5 +1,5 @@
-// Removes an action's expected current value (`from`). Used after the user has seen a conflict and chosen
-// to continue.
+// Removes the `from` field, which makes an action fail if someone else has changed the value. This lets the
+// user run the action anyway after seeing the conflict.
 import type { ActionInput } from '../../../shared/actions/index.ts'
 
 export function withoutPreconditions<A extends ActionInput>(

@@ -22,7 +22,7 @@ export interface ActivityListProps {
   /** Limits the list to changes of this service or its stack. */
   readonly service?: Pick<Service, 'name' | 'stack'>
   readonly show?: TimelineFilter
-  /** Filter text. Every word must match. */
+  /** Only entries that contain every word of this text are shown. */
   readonly typed?: string
   /** Shown if the list is empty. */
   readonly empty: ReactNode

@@ -10,7 +10,7 @@ export interface AuditRowProps {
   readonly entry: AuditEntry
   /** Also shows the cluster name, for lists that span several clusters. */
   readonly withCluster?: boolean
-  /** Highlights the row if the page URL points to this entry. */
+  /** True if the page URL points to this entry. The row is then highlighted. */
   readonly isCurrent?: boolean
   /** Rendered before the user name. */
   readonly children?: ReactNode

@@ -18,7 +18,7 @@ const typePrefixes: Readonly<Partial<Record<SwarmEvent['type'], string>>> = {
 export interface EventRowProps {
   readonly event: SwarmEvent
   readonly connectionId: string
-  /** Highlights the row if the page URL points to this event. */
+  /** True if the page URL points to this event. The row is then highlighted. */
   readonly isCurrent?: boolean
   /** Rendered at the end of the row. */
   readonly children?: ReactNode

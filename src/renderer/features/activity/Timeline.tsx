@@ -10,8 +10,8 @@ import { timelineRows, type TimelineRow } from './timelineRows.ts'
 import classes from './Timeline.module.css'
 
 /**
- * An entry is highlighted if it is within this interval of the time in the URL. One change emits events
- * over several seconds.
+ * Entries within this interval of the time in the URL are highlighted. An exact match is not enough, because
+ * one change emits events over several seconds.
  */
 const MATCH_WINDOW_MS = 20_000
 
@@ -23,7 +23,7 @@ export interface TimelineProps {
 }
 
 export function Timeline({ moments, connectionId, at }: TimelineProps) {
-  // Changes once a day, which updates the labels "Today" and "Yesterday".
+  // This string changes at midnight, so the "Today" and "Yesterday" headings are recomputed only then.
   const today = new Date(useNow()).toDateString()
   const rows = useTimelineRows(moments)
   const days = useMemo(() => groupByDay(rows, new Date(today)), [rows, today])
@@ -80,7 +80,7 @@ export const keyOf = (item: TimelineEntry): string | number =>
 interface TimelineItemProps {
   readonly row: TimelineRow
   readonly connectionId: string
-  /** Highlights the row if the page URL points to this entry. */
+  /** True if the page URL points to this entry. The row is then highlighted. */
   readonly isCurrent?: boolean
 }
 

@@ -9,12 +9,12 @@ export type TimelineEntry =
 export type TimelineFilter = 'all' | 'events' | 'deeds'
 
 export interface Day<Row> {
-  /** As in `Today` or `Friday, 20 November 2026`. */
+  /** The heading, such as `Today` or `Friday, 20 November 2026`. */
   readonly name: string
   readonly rows: readonly Row[]
 }
 
-/** Newest first, and deduplicated, because a reopened stream replays events. */
+/** Merges events, newest first. Duplicates are removed, because a reopened stream sends old events again. */
 export function mergeEvents(
   existing: readonly SwarmEvent[],
   incoming: readonly SwarmEvent[],
@@ -25,7 +25,7 @@ export function mergeEvents(
   return [...byId.values()].sort((a, b) => (a.at < b.at ? 1 : a.at > b.at ? -1 : 0)).slice(0, max)
 }
 
-/** The matching entries, newest first. Every word of the filter text must occur. */
+/** Returns the entries that contain every word of the filter text, newest first. */
 export function buildTimeline(
   events: readonly SwarmEvent[],
   entries: readonly AuditEntry[],

@@ -17,8 +17,8 @@ type EntryGroup = [TimelineEntry, ...TimelineEntry[]]
 const GROUP_WINDOW_MS = 60_000
 
 /**
- * @param all newest first
- * @param stacks stack names
+ * @param all the timeline entries, newest first
+ * @param stacks the names of all stacks, which are used to find an object's stack from its name prefix
  */
 export function timelineRows(
   all: readonly TimelineEntry[],
@@ -43,9 +43,9 @@ export function timelineRows(
 /** The stack or service to group an entry by, or null if it is never grouped. */
 function subjectOf(item: TimelineEntry, stacks: ReadonlySet<string>): string | null {
   if (item.kind === 'deed') {
-    const { what: changeText, target } = item.entry
-    if (changeText.startsWith('stack.')) return target
-    return changeText.startsWith('service.') ? (stackOf(target, stacks) ?? target) : null
+    const { what: actionKind, target } = item.entry
+    if (actionKind.startsWith('stack.')) return target
+    return actionKind.startsWith('service.') ? (stackOf(target, stacks) ?? target) : null
   }
   const { type, actorName } = item.event
   if (type === 'service') return stackOf(actorName, stacks) ?? actorName

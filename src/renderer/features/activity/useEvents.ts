@@ -14,7 +14,7 @@ export interface Events {
 }
 
 /**
- * @param limit how many past events to request. With live events, the list can grow to twice this size.
+ * @param limit how many past events to request. As new events arrive, the list can grow to twice this size.
  * @param name limits the events to the object with this name
  */
 export function useEvents(connectionId: string, limit: number, name?: string): Events {
@@ -28,8 +28,8 @@ export function useEvents(connectionId: string, limit: number, name?: string): E
         error: null,
       })),
     )
-    // Request past events separately from the live stream. A silent stream does not show whether there are no
-    // events or they are still loading.
+    // Also fetch past events with a normal request. If there are no events, the stream sends nothing, and the
+    // list would appear to load forever.
     const stop = new AbortController()
     client.cluster.events(asked, { signal: stop.signal }).then(
       (past) =>

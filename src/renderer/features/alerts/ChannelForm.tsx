@@ -1,4 +1,4 @@
-// Adds or edits a notification channel and the rules that it subscribes to.
+// Adds or edits a notification channel, and selects the alert rules that notify it.
 import { Checkbox, SegmentedControl, TextInput } from '@mantine/core'
 import {
   channelChange,
@@ -23,7 +23,7 @@ export interface ChannelFormProps {
   readonly onClose: () => void
 }
 
-/** Empty in the desktop app, which has no URL that others could open. */
+/** Returns an empty string in the desktop app, which has no URL that other people could open. */
 const getCurrentPageUrl = (): string =>
   window.location.protocol.startsWith('http') ? `${window.location.origin}${window.location.pathname}` : ''
 

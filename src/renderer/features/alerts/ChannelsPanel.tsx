@@ -56,7 +56,7 @@ function Channel({ channel, onEdit }: { readonly channel: AlertChannel; readonly
   const { id, name, kind, target, quiet, usable } = channel
   const client = useClient()
   const app = useQuery(appInfoQuery(client))
-  // Without persistent secret storage, the webhook works only until Swarmdeck closes.
+  // Webhook URLs are secrets. If secrets cannot be stored on disk, the URL is lost when Swarmdeck closes.
   const isTemporary = kind === 'webhook' && usable && app.data?.secrets.persistent === false
   const test = useMutation({ mutationFn: () => client.alerts.testChannel({ id }) })
   const remove = useRuleChange(() => client.alerts.removeChannel({ id }))

@@ -11,11 +11,11 @@ import { FINDING_LABELS, SELF_MONITORING_LABELS } from './ruleLabels.ts'
 import { useRuleChange } from './useAlerts.ts'
 
 export interface RuleFormProps {
-  /** The cluster used for the preview. */
+  /** The cluster whose history is used to preview the rule. */
   readonly connectionId: string
   readonly rule: AlertRule
   readonly channels: readonly AlertChannel[]
-  /** Names of nodes, services and stacks. */
+  /** The node, service and stack names to suggest in the "Only on" field. */
   readonly names: readonly string[]
   readonly isNew: boolean
   readonly onClose: () => void
@@ -144,7 +144,7 @@ export function RuleForm({ connectionId, rule, channels, names, isNew, onClose }
           label="Threshold"
           description={
             metric.of === 'service'
-              ? 'Percentage of a task’s limit, or of its node’s capacity if the service has no limit.'
+              ? 'Percentage of each task’s resource limit. If the service has no limit, the node’s capacity is used.'
               : undefined
           }
           suffix="%"

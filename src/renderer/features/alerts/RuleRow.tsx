@@ -56,7 +56,7 @@ export function RuleRow({ rule, channels, alerts, onEdit }: RuleRowProps) {
 
 const WEEK_MS = 7 * 24 * 3_600_000
 
-/** The last seven days from left to right, with a mark for each alert. */
+/** Draws the last seven days as a bar, with a mark for each alert. */
 function WeekTimeline({ alerts }: Pick<RuleRowProps, 'alerts'>) {
   const now = useNow()
   const from = now - WEEK_MS

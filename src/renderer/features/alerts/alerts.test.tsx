@@ -1,4 +1,4 @@
-// Muting alerts, and the quiet hours of a channel.
+// Tests muting alerts and editing notification channels.
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'

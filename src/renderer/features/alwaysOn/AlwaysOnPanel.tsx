@@ -1,4 +1,5 @@
-// Shows the status of the always-on host, with actions to switch to it or move clusters there.
+// Shows the status of the always-on host, a Swarmdeck instance that runs on a server. The user can switch to
+// that instance or move clusters to it.
 import { Button } from '@mantine/core'
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'

@@ -50,7 +50,7 @@ export function AttachHostDialog({ current, onClose }: AttachHostDialogProps) {
         onSubmit={save}
         onCancel={onClose}
         submitLabel="Connect"
-        intro="A server that runs Swarmdeck as a service. Log in as root or as a user with sudo, so that Swarmdeck can read the service’s access token."
+        intro="Enter a server that runs Swarmdeck as a service. Log in as root or as a user with sudo, so that Swarmdeck can read the service’s access token."
         errorTitle="The host was not saved."
         note={secretStorageNote}
       >

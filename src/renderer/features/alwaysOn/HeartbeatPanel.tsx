@@ -1,4 +1,5 @@
-// The URL that Swarmdeck requests every minute, and the result of the last request.
+// Configures the heartbeat URL. Swarmdeck requests this URL every minute, so that an external monitor can
+// detect when Swarmdeck stops running.
 import { Button, TextInput } from '@mantine/core'
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
@@ -119,7 +120,7 @@ function UrlForm({
     <form className={classes.content} onSubmit={submit} noValidate>
       <TextInput
         label="Heartbeat URL"
-        description="Stored like a password. Only its host is shown afterward."
+        description="The URL is stored like a password. After you save it, only its hostname is shown."
         placeholder="https://hc-ping.com/…"
         autoComplete="off"
         autoFocus

@@ -1,4 +1,4 @@
-// Replaces the UI until the always-on host responds.
+// A full-page notice that is shown while the window cannot connect to the always-on host.
 import { Button } from '@mantine/core'
 import { useMutation } from '@tanstack/react-query'
 import { address } from '../../api/addresses.ts'

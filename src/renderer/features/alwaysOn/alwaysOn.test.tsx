@@ -38,7 +38,7 @@ it.each([true, false])('warns before a move unless somebody is notified: %s', as
   expect(screen.queryAllByRole('alert')).toHaveLength(notifies ? 0 : 1)
 })
 
-it('keeps the heartbeat here on request', async () => {
+it('keeps the heartbeat on this computer if the user chooses to', async () => {
   const view = renderCluster(<MoveClustersDialog host="server" control={control} />, {
     answers: { 'alwaysOn.plan': () => [plan] },
   })

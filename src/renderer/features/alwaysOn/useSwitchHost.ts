@@ -9,7 +9,7 @@ export function useSwitchHost(): (host: string | null, path?: string) => void {
   const activeHost = useActiveHost()
   const leave = async (host: string | null, path?: string): Promise<void> => {
     rememberPage(activeHost?.name ?? null, location.hash.slice(1))
-    // A form with unsaved changes blocks this navigation and asks for confirmation.
+    // Navigate away first, so that a form with unsaved changes can block the switch and ask for confirmation.
     await navigate(address.welcome, { replace: true })
     if (location.hash === `#${address.welcome}`) switchHost(host, path)
   }

@@ -146,7 +146,7 @@ function AddressDialog({ connectionId, app, address, hasTraefik, control }: Addr
     >
       <TagsInput
         label="Domains"
-        // Keep the dropdown closed: it has no suggestions, and would consume the first Escape key press.
+        // Keep the empty dropdown closed. If it were open, the first Escape would close it instead of the dialog.
         dropdownOpened={false}
         description={
           hasTraefik

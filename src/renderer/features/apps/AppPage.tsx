@@ -92,7 +92,7 @@ export function AppPage() {
   )
 }
 
-/** Shows the app's logs, merged with the canary's logs during a canary deployment. */
+/** Shows the app's logs. During a canary deployment, the logs of both versions are merged. */
 function AppLogs({ app: { serviceId, next } }: { readonly app: App }) {
   const nextId = next?.serviceId
   const target = useMemo<LogTarget>(

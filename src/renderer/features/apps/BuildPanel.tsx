@@ -38,7 +38,7 @@ export interface BuildPanelProps {
 export function BuildPanel({ name, app, isHealthy = false }: BuildPanelProps) {
   const latestDeploy = useLatestOperation(name, 'app.deploy')
   const builds = useAppBuilds().filter((each) => each.app === name)
-  // Keep showing a finished operation until its build appears in the history.
+  // Keep showing the log of a finished deploy until its build appears in the build history.
   const isListed = builds.some(({ at }) => at >= (latestDeploy?.startedAt ?? ''))
   const activeDeploy = latestDeploy?.state === 'running' || !isListed ? latestDeploy : undefined
   const [selectedBuildId, setSelectedBuildId] = useState<number | null>(null)
@@ -86,7 +86,8 @@ export function BuildPanel({ name, app, isHealthy = false }: BuildPanelProps) {
       </Panel>
     )
   const { status, word } = buildStateLabels[build.state]
-  // Hide a failed deploy's error if its commit is now live and healthy, for example after a settings change.
+  // Hide the error of a failed deploy if the same commit is now running and healthy. This can happen after the
+  // user fixes the app's settings.
   const hasRecovered = isHealthy && app !== null && currentVersion(app)?.commit === build.commit
   return (
     <Panel
@@ -150,7 +151,7 @@ function StopButton({ operationId }: { readonly operationId: string }) {
   )
 }
 
-/** Offers a rebuild if variables used by the last build have changed. */
+/** Offers to build the app again if any environment variable that the build used has changed. */
 function RebuildNotice({ app }: { readonly app: App }) {
   const { unbuilt = [] } = app
   const deploy = useDeployCommit(app)
@@ -172,14 +173,14 @@ function RebuildNotice({ app }: { readonly app: App }) {
   )
 }
 
-/** Offers to switch to the port that the latest build actually listens on. */
+/** Warns if the app listens on a different port than the configured one, and offers to correct the setting. */
 function PortMismatchNotice({ app, build }: { readonly app: App; readonly build: AppBuild }) {
   const port = build.listensOn
   const deploy = useDeployCommit(port === null ? app : { ...app, port })
   const blocked = useBlocked()
   if (port === null || port === app.port) return null
-  // If the deploy was rolled back, the running version still uses the old port. Changing the port then
-  // requires a new deploy.
+  // If this build is running, it is enough to change the port setting. If it was rolled back, the running
+  // version still needs the old port, so the build must be deployed again with the new port.
   const isLive = currentVersion(app)?.commit === build.commit
   return (
     <div className={classes.notice}>

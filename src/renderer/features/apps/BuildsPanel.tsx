@@ -32,7 +32,7 @@ export function BuildsPanel({ apps, builds, running }: BuildsPanelProps) {
   const now = useNow()
   const recentBuildCount = builds.filter(({ at }) => now - Date.parse(at) < MONTH_MS).length
   const rows = [
-    // A running build has no duration yet. Its progress spans the last two columns.
+    // A running build has no duration yet, so its progress text fills the By and Duration columns.
     ...running.flatMap(({ id, action, startedAt, detail }) =>
       action.kind === 'app.deploy'
         ? { ...action, ...BUILDING, id, at: startedAt, by: detail, seconds: null }

@@ -68,7 +68,8 @@ export function getChoices(offers: CommitSuggestions | null, query: string): Com
   const isKnown = matches.some(({ ref, kind }) =>
     kind === 'commit' ? ref.startsWith(searchText) : ref === text,
   )
-  // Offer the query itself as a ref if it looks like a commit hash, or if the repository could not be read.
+  // Also offer the typed text as an option if it looks like a commit hash, or if there are no suggestions
+  // because the repository has not been read.
   const isUnlisted = !isKnown && (isCommit || offers === null)
   return isUnlisted ? [...matches, { ref: text, kind: 'commit', commit: null }] : matches
 }

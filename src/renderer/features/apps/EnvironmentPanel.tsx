@@ -225,7 +225,7 @@ function EnvironmentDialog(props: EnvironmentDialogProps) {
       />
       <Input.Wrapper
         label="Volumes"
-        description="The volume name and its path in the container. A local volume pins the app to its node."
+        description="The volume name and its path in the container. With a local volume, the app runs only on the node that stores it."
         error={errors['volumes']}
       >
         <KeyValueEditor

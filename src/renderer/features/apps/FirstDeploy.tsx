@@ -20,7 +20,7 @@ import { toRebuildAction } from './previews/PreviewDetailsPanel.tsx'
 
 export interface FirstDeployProps {
   readonly name: string
-  /** The latest deploy. Undefined if Swarmdeck has restarted since then. */
+  /** The app's latest deploy. Undefined after Swarmdeck restarts, because operations are kept only in memory. */
   readonly operation: Operation | undefined
   readonly build: AppBuild | undefined
 }

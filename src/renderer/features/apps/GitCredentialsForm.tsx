@@ -39,7 +39,7 @@ export function GitCredentialsForm({ url, onSaved }: GitCredentialsFormProps) {
   }
   const server = URL.parse(url)?.host ?? 'the Git server'
   return (
-    // Not a form element, because it appears inside other forms and forms cannot be nested.
+    // This is a div, because the component is rendered inside other forms, and HTML forms cannot be nested.
     <div
       role="form"
       className={classes.login}

@@ -37,7 +37,7 @@ it('lists overlay networks and the DNS names of the services on them', async () 
     'All networks of shop',
   ])
   await userEvent.type(field, 'back{ArrowDown}{Enter}')
-  // Two services share the alias “cache”.
+  // Two services share the alias “cache”, so that alias is not listed.
   expect(field).toHaveAccessibleDescription('The app can reach db, mail_cache and redis')
   await userEvent.type(field, 'of shop{ArrowDown}{Enter}')
   expect(field).toHaveAccessibleDescription('The app can reach db, mail_cache, redis and web')

@@ -88,5 +88,5 @@ export function getReachableNames(
     .toSorted()
 }
 
-/** Formats as `db and redis`, truncating long lists. */
+/** Formats names as a list, such as `db and redis`. A long list is truncated. */
 export const formatNames = (names: readonly string[]): string => formatList(names, 8)

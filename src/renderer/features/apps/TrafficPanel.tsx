@@ -1,4 +1,4 @@
-// Compares the live version with the canary and controls the traffic split between them.
+// During a canary deployment, compares the old and new versions of an app and splits the traffic between them.
 import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { nextShare, SHARE_STEP_MS, shareSteps } from '../../../shared/apps/appRecord.ts'
@@ -163,9 +163,9 @@ interface StepsProps {
   readonly onSend: (percent: number) => void
 }
 
-/** Lists the steps of the traffic split. During a gradual rollout, also shows when each step starts. */
+/** Lists the traffic percentages that the canary can receive. In a gradual rollout, also shows when each is due. */
 function Steps({ next: { percent, grows, since }, name, disabledReason, isPending, onSend }: StepsProps) {
-  /** Time until the next step is due. The step can be applied up to 30 seconds later. */
+  /** The time until the next traffic increase, rounded up to whole minutes. The increase can be up to 30 s late. */
   const remainingSeconds = useNowSelector((now) =>
     Math.max(0, Math.ceil((Date.parse(since) + SHARE_STEP_MS - now) / 60_000) * 60),
   )
@@ -200,8 +200,8 @@ function Steps({ next: { percent, grows, since }, name, disabledReason, isPendin
         ))}
       </ul>
       <p className={classes.faint}>
-        Traffic is rolled back automatically if a new task exits, or if logged errors double and exceed 10 per
-        minute.
+        Traffic is rolled back automatically if a task of the new version exits, or if logged errors double
+        and exceed 10 per minute.
       </p>
     </section>
   )
@@ -226,7 +226,7 @@ interface VersionSummaryProps {
   readonly percent: number
   readonly running: number
   readonly desired: number
-  /** Error lines in the last minute. Null if the log cannot be read. */
+  /** The number of error lines logged in the last minute. Null if the log cannot be read, undefined while loading. */
   readonly errors: number | null | undefined
   readonly load: TaskLoad
   readonly baseline?: TaskLoad

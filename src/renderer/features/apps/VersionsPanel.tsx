@@ -20,7 +20,7 @@ import classes from './Apps.module.css'
 import { currentVersion } from './appDisplay.ts'
 import { useAppBuilds, useDeployCommit } from './useApps.ts'
 
-/** Limits how many versions with a pruned image are listed. The rest appear only in the build history. */
+/** How many versions to list whose image has been removed. Older ones appear only in the build history. */
 const MAX_PRUNED_ROWS = 3
 
 interface VersionsPanelProps {

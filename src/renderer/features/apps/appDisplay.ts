@@ -35,7 +35,7 @@ export const findBuiltVersion = ({ versions }: App, commit: string): AppVersion 
 export interface CommitStatus {
   readonly status: Status
   readonly text: string
-  /** The first 12 characters of the deployable commit, or null if there is none. */
+  /** The first 12 characters of the hash of the new commit to deploy, or null if there is no new commit. */
   readonly commit: string | null
   /** An explanation of the status, or an empty string. */
   readonly detail: string
@@ -74,7 +74,7 @@ export function getCommitStatus(
       : { status: 'warn', text: pendingText, commit: newCommit, detail: commits.problem }
   }
   const skippedCommit = app.autoDeploy && commits.newest === app.skipped ? commits.newest : null
-  // The latest commit is built, but the user switched to another version.
+  // In this case, the latest commit has been built, but the user has switched to another version.
   if (
     newCommit === null &&
     skippedCommit !== null &&

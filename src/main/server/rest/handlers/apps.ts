@@ -22,7 +22,7 @@ import { data } from '../response.ts'
 import type { Handler } from '../route.ts'
 
 const fields = deployApp.schema.shape
-/** Runtime settings. The deploy action validates them in more detail. */
+/** Settings for building and running the app. The deploy action validates them in more detail. */
 const runtimeFields = {
   /** The hostname of the node that builds the image. */
   build_on: fields.buildOn,
@@ -39,7 +39,7 @@ const runtimeFields = {
 
 const deployBody = z.object({
   app_name: appName,
-  /** Detected if omitted: `nodejs`, `python`, … */
+  /** The app type, such as `nodejs` or `python`. If omitted, it is detected from the repository. */
   app_type: appOverrides.shape.type,
   github_url: appSource.shape.url,
   branch: appSource.shape.ref,
@@ -51,7 +51,7 @@ const deployBody = z.object({
   /** The stage of the Dockerfile that becomes the image. */
   target: fields.target,
   domain: z.string().optional(),
-  /** Only for a new app. */
+  /** Applies only when the app is first created. */
   published_port: fields.publishedPort,
   replicas: z.number().int().optional(),
   env: z.record(z.string(), z.string()).optional(),
@@ -64,9 +64,9 @@ const deployBody = z.object({
   /** Whether new versions start as a canary. */
   blue_green: z.boolean().optional(),
   ...runtimeFields,
-  /** Commits the Dockerfile to the branch first. */
+  /** If true, the Dockerfile is committed to the Git branch before the build. */
   save_dockerfile: z.boolean().optional(),
-  /** Builds this commit instead of the latest. With `POST /api/apps/:app/deploy`, the app still tracks its branch. */
+  /** The commit to build instead of the branch's latest commit. The app continues to track its branch. */
   commit: z
     .string()
     .regex(/^[0-9a-f]{7,40}$/, 'A commit hash must have 7 to 40 hexadecimal digits.')
@@ -181,7 +181,8 @@ export const redeploy: Handler = {
   result: deployResult,
   async run(request) {
     const { name, source, type, port, dockerfile } = await findApp(request)
-    // Mark the branch's latest commit as seen, so that auto-deploy does not deploy it over the requested commit.
+    // Fetch the branch now, which marks its latest commit as already seen. Otherwise auto-deploy would treat
+    // that commit as new and replace the requested one.
     if (request.body['commit'] !== undefined) {
       const connectionId = await resolveConnection(request)
       await request.client.apps.lookUp({ connectionId, app: name }, { signal: request.signal })
@@ -256,7 +257,7 @@ export const getBuildLog: Handler = {
 
 const versionBody = z.object({ commit: z.string().min(4), acceptDataLoss })
 
-/** Selects the version by a prefix of its commit hash. */
+/** Handles the routes that run an earlier version of an app. The body names the version by its commit hash. */
 export const runVersion = (kind: 'app.switch' | 'app.beside'): Handler => ({
   query: operationQuery,
   body: versionBody,

@@ -14,14 +14,14 @@ const localTimeZone = Intl.DateTimeFormat().resolvedOptions().timeZone
 
 const trigger = z
   .object({
-    /** Such as `weekdays at 8`, or a cron expression. */
+    /** A plain-English schedule such as `weekdays at 8`, or a cron expression. */
     schedule: z.string(),
     timeZone: z.string(),
     catchUp: z.boolean(),
     /** The id or name of an alert rule. */
     alert: z.string(),
     commits: z.literal(true),
-    /** `service` is shorthand for a single scale action on that service. */
+    /** An autoscaling trigger. If `service` is set, the rule gets a single action that scales that service. */
     load: z
       .object({
         service: z.string().min(1),
@@ -145,8 +145,8 @@ function rethrowAtRestField(error: unknown): never {
 }
 
 /**
- * Returns undefined if the request body has no trigger. Settings that the body omits are taken from
- * `current`.
+ * Converts the trigger fields of a request body to a rule's `when` object. Omitted settings are taken from
+ * `current`. Returns undefined if the body has no trigger and there is no current schedule to update.
  */
 async function readTrigger(
   { client, signal }: RestRequest,
@@ -154,8 +154,8 @@ async function readTrigger(
   current?: AutomationRule['when'],
 ): Promise<AutomationRule['when'] | undefined> {
   const [first, second] = (['schedule', 'alert', 'commits', 'load'] as const).filter((key) => key in body)
-  // For backward compatibility, a request that creates a rule may have several triggers. `alert` takes
-  // precedence, then `commits`, then `schedule`.
+  // For backward compatibility, a request that creates a rule may name several triggers. Only one is used, in
+  // this order of precedence: `alert`, `commits`, `schedule`.
   if (second !== undefined && (current !== undefined || 'load' in body))
     throw invalid(second, `Specify either ${first} or ${second}, not both.`)
   if (body.alert !== undefined) return { kind: 'alert', rule: body.alert }
@@ -170,7 +170,7 @@ async function readTrigger(
     timeZone = currentSchedule?.timeZone ?? localTimeZone,
     catchUp = currentSchedule?.catchUp ?? true,
   } = body
-  // Parse an interval again if the time zone changes, because its start date is in local time.
+  // An interval schedule has a start date in local time, so it must be parsed again if the time zone changes.
   const movesInterval = currentSchedule?.interval !== undefined && timeZone !== currentSchedule.timeZone
   const text = body.schedule ?? (movesInterval ? currentSchedule.words : undefined)
   if (text === undefined) return currentSchedule && { ...currentSchedule, timeZone, catchUp }

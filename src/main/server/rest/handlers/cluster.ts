@@ -1,4 +1,5 @@
-// Operations never contain tokens or keys, so these handlers fetch them separately and add them to the response.
+// REST handlers for the swarm itself. The result of an action never contains join tokens or unlock keys, so
+// these handlers fetch them separately and add them to the response.
 import { z } from 'zod'
 import { action } from '../../../../shared/actions/index.ts'
 import { contract } from '../../../../shared/contract/index.ts'
@@ -11,7 +12,7 @@ import { connectionQuery, parseInput, parseQuery, resolveConnection } from '../r
 import { data } from '../response.ts'
 import type { Handler } from '../route.ts'
 
-/** Like Docker, returns the unlock key, which is needed to restart an autolocked manager. */
+/** Creates a swarm. With autolock, the response includes the unlock key, as in `docker swarm init`. */
 export const init: Handler = {
   query: operationQuery,
   body: z.object(actionFields('swarm.init')),
@@ -74,7 +75,7 @@ export const rotateJoinToken: Handler = {
   },
 }
 
-/** The query values are validated later, by the contract's input schema. */
+/** Only parses the query. The `cluster.events` method validates the values. */
 const eventsQuery = connectionQuery
   .extend({ name: z.string(), since: z.string(), limit: z.string().transform(Number) })
   .partial()

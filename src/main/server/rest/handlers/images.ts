@@ -19,7 +19,7 @@ const pruneBody = z.object({
    * duration such as `24h` to change that age.
    */
   unused: z.union([z.boolean(), z.string()]).default(false),
-  /** If true, also removes images that no known task has used and images that are not in a registry. */
+  /** If true, also removes images that Swarmdeck has never seen in use, and images that are not in a registry. */
   unknown: z.boolean().default(false),
   dryRun: z.boolean().default(false),
 })
@@ -63,8 +63,8 @@ export const prune: Handler = {
       ...defaultPruneOptions,
       images: unused === false ? 'untagged' : 'unused',
       uncertain: unknown,
-      // Also remove stopped containers. Swarm keeps them as task history, and they prevent their images from
-      // being removed.
+      // When removing unused images, also remove stopped containers. Swarm keeps these containers as task history,
+      // and Docker cannot remove an image while a container uses it.
       containers: unused !== false,
       buildCache: false,
       networks: false,

@@ -1,4 +1,4 @@
-// Runs the steps of the setup wizard in one request.
+// Adds servers to a swarm over SSH. A single REST request runs all steps of the setup wizard.
 import { z } from 'zod'
 import { contract } from '../../../../shared/contract/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
@@ -23,7 +23,7 @@ const body = z.object({
   /** SSH addresses, such as `root@10.0.0.4`. The user and port default to those of the cluster connection. */
   machines: z.array(address).min(1, 'Specify at least one server.').max(200),
   role: z.enum(['worker', 'manager']).default('worker'),
-  /** Runs the repairs that `dryRun` lists, such as installing Docker. */
+  /** If true, fixes problems on the servers, for example by installing Docker. `dryRun` lists these fixes. */
   repair: z.boolean().default(false),
   dryRun: z.boolean().default(false),
 })

@@ -15,7 +15,7 @@ import { connectionQuery, parseInput, parseQuery, resolveConnection, type RestRe
 import { data } from '../response.ts'
 import type { Handler } from '../route.ts'
 
-/** Parses a boolean query parameter. Invalid values pass through, so that the action's validation reports them. */
+/** Parses a boolean query parameter. An invalid value is returned unchanged and fails validation later. */
 const flag = z
   .string()
   .default('false')
@@ -81,7 +81,7 @@ export const networkTest = (method: 'network' | 'testNetwork'): Handler => ({
   },
 })
 
-/** Replaces node IDs with names. */
+/** Converts the latest network test to its REST format, which uses node names instead of IDs. */
 function formatNetworkTest({ latest, everyMinutes }: NetworkState): z.infer<typeof networkReport> {
   if (latest === null) return { everyMinutes, at: null, tested: 0, broken: [], untested: [] }
   const names = new Map(latest.nodes.map(({ id, name }) => [id, name]))
@@ -115,7 +115,10 @@ export const listUnreached = (nodes: readonly NodeReadStatus[]): z.infer<typeof 
     error === null ? [] : [{ node: hostname, error: error.message, code: error.code, hint: error.hint }],
   )
 
-/** Defaults to all ready nodes. Throws `engine.notFound` for an unknown node. */
+/**
+ * Converts hostnames or IDs to node IDs. Returns all ready nodes if `references` is undefined. Throws
+ * `engine.notFound` for an unknown node.
+ */
 export async function resolveNodeIds(
   request: RestRequest,
   references: readonly string[] | undefined,

@@ -1,4 +1,4 @@
-// Secrets and configs. Responses never include the value of a secret.
+// REST handlers for secrets and configs. Responses never include the value of a secret.
 import { z } from 'zod'
 import { action } from '../../../../shared/actions/index.ts'
 import { contract } from '../../../../shared/contract/index.ts'
@@ -11,12 +11,12 @@ import { connectionQuery, MIB, parseInput, resolveConnection } from '../request.
 import { data } from '../response.ts'
 import type { Handler } from '../route.ts'
 
-/** A config holds up to 1000 KiB, and base64 or JSON escapes make it longer. */
+/** Leaves room for the largest config (1000 KiB), which grows when it is encoded as base64 or JSON. */
 const MAX_BODY_BYTES = 4 * MIB
 /** Rotation can take a long time, because services are updated one at a time. */
 const ROTATION_WAIT_SECONDS = 15 * 60
 
-/** The ways to supply a value. They are converted to the action's `data` field and validated there. */
+/** The body fields that can supply the value of a secret or config. The action validates the value. */
 const valueFields = {
   text: z.string().optional(),
   base64: z.string().optional(),

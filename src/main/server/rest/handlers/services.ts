@@ -46,7 +46,8 @@ export const logs: Handler = {
     const { client, param, signal } = request
     const { tail, since, follow, timestamps } = parseQuery(logsQuery, request)
     const connectionId = await resolveConnection(request)
-    // The log stream needs the service's ID. Looking it up also rejects an unknown service before the response starts.
+    // Look up the service's ID, which the log stream needs. An unknown service fails here, while it is still
+    // possible to send a normal error response.
     const { id } = await client.services.get({ connectionId, service: param('service') }, { signal })
     const range = { ...(tail !== undefined && { tail: parseTail(tail) }), ...(since !== '' && { since }) }
     const items = client.logs.read(
@@ -57,7 +58,7 @@ export const logs: Handler = {
   },
 }
 
-/** Parses the `tail` parameter. Its range is validated later by the contract. */
+/** Parses the `tail` parameter. The `logs.read` method checks later that the number is in range. */
 function parseTail(text: string): 'all' | number {
   if (text === 'all') return text
   if (/^-?\d+$/.test(text)) return Number(text)

@@ -12,7 +12,7 @@ import { connectionQuery, MIB, parseInput, resolveConnection } from '../request.
 import { data } from '../response.ts'
 import type { Handler } from '../route.ts'
 
-/** The name of the stack file in errors and in the revision. */
+/** A stack file in a request has no name, so this name is used in error messages and the stack's history. */
 const COMPOSE_PATH = 'docker-compose.yml'
 
 const variable = z.union([z.string(), z.number(), z.boolean(), z.null()])
@@ -29,7 +29,7 @@ const variables = z
         : Object.entries(given).flatMap(([name, value]) => (value === null ? [] : [[name, String(value)]])),
     ),
   )
-/** A stack file as text or as a JSON object. JSON is valid YAML. */
+/** A stack file as text or as an object. An object is serialized as JSON, which is also valid YAML. */
 const composeText = z.union([
   z.string(),
   z.record(z.string(), z.unknown()).transform((file) => JSON.stringify(file)),
@@ -42,11 +42,14 @@ const deployBody = z.object({
     'Specify the content of the stack file.',
   ),
   env: variables.default({}),
-  /** Referenced files: a map from path to text, or a list of {path, text, encoding}. */
+  /** The files that the stack file refers to, as a map from path to text or a list of {path, text, encoding}. */
   files: z.union([z.record(z.string(), z.string()), z.array(stackFile)]).default({}),
-  /** The Compose profiles to enable. If omitted, `profiles:` is unsupported, as in `docker stack deploy`. */
+  /**
+   * The Compose profiles to enable. If this field is omitted, the `profiles:` key in the stack file is not
+   * supported, which matches `docker stack deploy`.
+   */
   profiles: z.array(z.string()).optional(),
-  /** The base for relative bind mounts. Defaults to Swarmdeck's working directory. */
+  /** Relative bind mount paths are resolved against this folder. Defaults to Swarmdeck's working directory. */
   folder: z
     .string()
     .max(4096)
@@ -71,7 +74,7 @@ export const deploy: Handler = {
   ]),
   async run(request) {
     const { client, signal } = request
-    // Some tools send null for omitted fields.
+    // Drop null values, because some tools send null for omitted fields.
     const given = Object.entries(request.body).filter(([, value]) => value !== null)
     const input = parseInput(deployBody, Object.fromEntries(given))
     const { name: stack, prune, resolveImage: resolve } = input

@@ -22,7 +22,7 @@ const volumeBody = z.object({
   profile: z.unknown().optional(),
   /** IDs or hostnames. Defaults to all ready nodes. */
   nodes: z.array(z.string()).optional(),
-  /** An alternative to `options`. */
+  /** `nfs` and `cifs` describe a network share. Either one can be used instead of raw driver `options`. */
   nfs: nfsShare.omit({ kind: true }).optional(),
   cifs: cifsShare
     .omit({ kind: true })
@@ -37,7 +37,10 @@ const testBody = nfsShare.omit({ kind: true }).extend({
 
 const withServer = z.looseObject({ server: z.string() })
 
-/** Splits `server` into fields if it is a full share address. Fields set in the body override the parsed values. */
+/**
+ * If `server` holds a full address such as `nas:/data`, splits the address into separate fields. Other fields
+ * in the body override the options in the address.
+ */
 function splitAddress(kind: 'nfs' | 'cifs', body: unknown): unknown {
   const given = withServer.safeParse(body).data
   const parsed = given === undefined ? null : parseShareAddress(given.server)
@@ -157,7 +160,7 @@ export const remove: Handler = {
       { kind: 'volume.remove', volumes: targets, force },
       LONG_WAIT_SECONDS,
     )
-    // Unreachable nodes may still have the volume.
+    // List the unreachable nodes in the response, because they may still have the volume.
     return data(operation, { unreached: node === null ? listUnreached(nodes) : [] })
   },
 }
