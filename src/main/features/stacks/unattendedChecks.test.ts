@@ -1,4 +1,4 @@
-// A rule must not rerun finished jobs or repeat updates that were rolled back.
+// An automatic deploy must not rerun finished jobs or repeat updates that were rolled back.
 import { describe, expect, it } from 'vitest'
 import { sampleService, sampleTask } from '../../../testing/shared/samples.ts'
 import type { UpdateState } from '../../../shared/model/service.ts'
@@ -164,13 +164,13 @@ describe.each([
       'completed',
       ...outcomes.map((each): [Spec, Outcome] => [spec, each]),
     )
-  it('is held back', () => {
+  it('blocks a repeat of the update that was rolled back', () => {
     expect(after('rolledBack')).toThrow('was rolled back')
   })
-  it('is deployed if it converged later', () => {
+  it('allows the update if a later attempt converged', () => {
     expect(after('converged', 'rolledBack')).not.toThrow()
   })
-  it('is deployed if that revision did not change the service', () => {
+  it('allows the update if the rolled-back revision did not change the service', () => {
     expect(after('rolledBack', 'converged')).not.toThrow()
   })
 })

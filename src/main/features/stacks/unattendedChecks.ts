@@ -14,7 +14,7 @@ type HoldReason = 'variableUnset' | 'editsUnknown' | 'majorVersion' | 'rolledBac
 
 const REVIEW_HINT = 'Review the plan, and deploy it manually if it is correct.'
 const LOOKUP_HINT =
-  'For a private registry, save its credentials in Settings ▸ Registries. If only the nodes can get the image, deploy the plan once with “Do not resolve images”; later commits keep that choice.'
+  'If the registry is private, save its credentials in Settings ▸ Registries. If only the nodes can pull the image, deploy the plan once with “Do not resolve images”. Later automatic deploys reuse that setting.'
 
 /** Creates a `stack.blocked` error with the reason in `details.reason`. */
 export const deployBlockedError = (
@@ -28,7 +28,10 @@ export const deployBlockedError = (
     details: { reason },
   })
 
-/** @param history the stack's revisions, newest first */
+/**
+ * Throws if the plan is not safe to deploy without a review.
+ * @param history the stack's revisions, newest first
+ */
 export function checkUnattendedPlan(
   pending: PendingPlan,
   history: readonly [StoredRevision, ...StoredRevision[]],
@@ -41,7 +44,7 @@ export function checkUnattendedPlan(
       plan.stack,
       'variableUnset',
       `no value is set for ${formatList(unsetVariables)}.`,
-      'Open the plan, choose Edit files and enter a value, or commit a default, as in ${NAME:-default}.',
+      'Open the plan, choose Edit files and enter a value. Or commit a default value, as in ${NAME:-default}.',
     )
   for (const service of services) {
     const { name, live, spec, lookupError } = service
@@ -97,7 +100,8 @@ function repeatsRollback(
   const image = imageOf(spec)
   const isNewImage = image !== imageOf(live.spec)
   const wasDeployed = document.images[name] === image
-  // Check the revision's outcome first, because any later update, such as scaling, resets Docker's update status.
+  // Check the outcome that Swarmdeck recorded first. Docker's update status is less reliable, because any
+  // later update resets it, even scaling.
   if (wasDeployed && isNewImage && revision.outcome === 'rolledBack') return true
   if (services.get(live.id)?.update.state.startsWith('rollback') !== true) return false
   if (wasDeployed && revision.outcome !== 'converged') return true

@@ -1,4 +1,5 @@
-// Names each config and secret after the deployed version that has its content, or after the next free version.
+// Chooses a versioned name for each config and secret, because Swarm cannot change their content. If a
+// deployed version has the same content, its name is reused. Otherwise the next unused version is chosen.
 // Only the swarm is consulted, so the result is the same on a computer without a deploy history.
 import { renameFileObject } from '../../../shared/compose/renameFileObject.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -14,7 +15,10 @@ import { toSwarmError } from '../../core/docker/swarmError.ts'
 import { isOutOfSequence } from '../services/index.ts'
 import { readLiveSwarm, type LiveObject, type LiveSwarm } from './liveStack.ts'
 
-/** Errors: `connection.readOnly` if a secret must be compared, Docker errors. */
+/**
+ * Throws `connection.readOnly` if a secret must be compared over a read-only connection, because the
+ * comparison sends an update request. Errors from Docker are passed on.
+ */
 export async function versionObjects(
   engine: Engine,
   connection: Pick<Connection, 'name' | 'readOnly'>,
@@ -37,7 +41,7 @@ export async function versionObjects(
       const used = new Set(
         live.services.flatMap((each) => (each.stack === stack ? usedObjects(each.spec)[`${kind}s`] : [])),
       )
-      // A version that is in use comes first, so that equal content restarts no task.
+      // If several versions have the same content, prefer the version in use, so that no task restarts.
       const versions = all
         .filter((each) => each.stack === stack)
         .filter(({ name }) => name === declared || (!claimed.has(name) && isLaterVersion(name, declared)))
@@ -47,7 +51,9 @@ export async function versionObjects(
         throw new AppError(
           'connection.readOnly',
           `${connection.name} is read-only, so the secret ${declared} cannot be compared with its file.`,
-          { hint: 'The comparison requires an update request. Use a connection that allows changes.' },
+          {
+            hint: 'Swarm can compare a secret only through an update request. Use a connection that allows changes.',
+          },
         )
       const match = await findByContent(engine, versions, Buffer.from(object.data).toString('base64'), signal)
       if (match !== null) matchingIds.add(match.id)
@@ -77,8 +83,9 @@ async function findByContent(
 }
 
 /**
- * Swarm never returns a secret's value, but it compares the value of an update before it checks the update's version.
- * No object has version 0, so Swarm always rejects this update, and the reason tells whether the values are equal.
+ * Swarm never returns a secret's value, so this function sends an update with the expected value. The update
+ * has version 0, which no object has, so Swarm always rejects it. Swarm checks the value before the version.
+ * A version error therefore means that the values are equal.
  */
 async function hasSecretValue(engine: Engine, secret: LiveObject, data: string, signal: AbortSignal) {
   const about = `secret ${secret.name}`
@@ -98,7 +105,10 @@ async function hasSecretValue(engine: Engine, secret: LiveObject, data: string, 
   }
 }
 
-/** The `name` key requires file format 3.5, which accepts everything that the earlier 3.x formats accept. */
+/**
+ * Upgrades Compose file versions 3.0 to 3.4 to 3.5, which the `name` key requires. Version 3.5 accepts
+ * everything that those versions accept.
+ */
 const withNameSupport = (source: StackSource): StackSource => ({
   ...source,
   files: source.files.map((file) =>

@@ -19,7 +19,10 @@ interface VolumeFilesPlan {
   readonly fills: readonly VolumeFill[]
 }
 
-/** @param items the plan's volume items. Existing volumes keep their content. */
+/**
+ * Plans which files to copy into new volumes. Existing volumes keep their content.
+ * @param items the volume items of the deploy plan
+ */
 export function planVolumeFiles(
   items: readonly PlanItem[],
   wanted: readonly DesiredService[],

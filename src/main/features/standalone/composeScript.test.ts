@@ -38,7 +38,7 @@ describe('uploading a project', () => {
   })
   afterEach(() => rmSync(home, { recursive: true, force: true }))
 
-  /** @returns the paths that were kept */
+  /** Uploads the files. Returns the paths that were left untouched on the host. */
   const send = async (
     files: Readonly<Record<string, string>>,
     extraEntries: readonly TarEntry[] = [],
@@ -160,7 +160,7 @@ describe('uploading a project', () => {
       onHost('rm html/written')
       expect(await send({ 'html/a': '4' }, [mounts('html')])).toEqual([])
       expect(onHost('cat html/a; ls html')).toBe('4a\ncache\nsub')
-      // The folder may have been added to .dockerignore, but a service still needs it.
+      // A mounted folder must survive an upload that omits it, for example because of .dockerignore.
       expect(await send({}, [mounts('html')])).toEqual([])
       expect(onHost('cat html/a')).toBe('4')
       await send({})

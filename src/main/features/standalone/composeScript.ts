@@ -7,7 +7,10 @@ import { isComposeV1, type ComposeCli } from './findCompose.ts'
 import { temporaryConfigLines } from './temporaryCredentials.ts'
 import { mountsFile, keepListFile, type ProjectBundle } from './projectBundle.ts'
 
-/** Sets `$d` to the project's private folder. The path must not change, because relative mounts point into it. */
+/**
+ * Returns a script line that sets `$d` to the project's private folder on the host. The path must stay the
+ * same between releases, because the relative mounts of running containers point into that folder.
+ */
 export const projectFolderLine = (project: string): string =>
   `d="\${XDG_DATA_HOME:-$HOME/.local/share}/swarmdeck/projects/"${shellQuote(project)}`
 
@@ -52,9 +55,9 @@ const parsePrefixedPaths = (stdout: string, prefix: string): string[] =>
     .filter((line) => line.startsWith(`${prefix}./`))
     .map((line) => line.slice(prefix.length + 2))
 
-/** Paths that `unpackScript` did not overwrite or remove. */
+/** Returns the paths that `unpackScript` left untouched because they were changed on the host. */
 export const parseKeptPaths = (stdout: string): string[] => parsePrefixedPaths(stdout, KEPT_PREFIX)
-/** Paths that `unpackScript` removed because they are no longer sent. */
+/** Returns the paths that `unpackScript` removed from the host because the upload no longer includes them. */
 export const parseRemovedPaths = (stdout: string): string[] => parsePrefixedPaths(stdout, REMOVED_PREFIX)
 
 /** The maximum number of files to name in a message. The log has the full list. */
@@ -68,7 +71,10 @@ export function formatFileList(paths: readonly string[]): string {
   return names.length === 0 ? last : `${names.join(', ')} and ${last}`
 }
 
-/** Returns clauses to append to a sentence. Empty if nothing was kept or removed. */
+/**
+ * Returns text to append to a sentence, such as `; a.conf was removed from the host`. The text is empty if
+ * no file was kept or removed.
+ */
 export function describeFileChanges(kept: readonly string[], removed: readonly string[]): string {
   const verb = kept.length === 1 ? 'was kept because it was' : 'were kept because they were'
   return [
@@ -119,14 +125,15 @@ export function downScript(
   const fileArgs = isComposeV1(cli) ? files.map((path) => ` -f ${shellQuote(path)}`).join('') : ''
   return [
     ...setupLines(cli, name),
-    // Compose v2 skips containers of inactive profiles, while v1 removes all of them.
+    // Enable all profiles, because Compose v2 does not remove the containers of inactive profiles.
     "COMPOSE_PROFILES='*'; export COMPOSE_PROFILES",
     'set --',
     'if [ -f "$d/.swarmdeck.compose" ]; then',
     '  cd "$d"',
     '  while IFS= read -r f; do set -- "$@" -f "$f"; done < .swarmdeck.compose',
     'fi',
-    // Variables from `compose up` are not saved, so use the Compose files only if they are valid without variables.
+    // The variables that were passed to `compose up` are not saved. Use the Compose files only if they are
+    // still valid without those variables.
     `if [ $# -gt 0 ] && ${cli.command} -p ${shellQuote(name)} "$@" config -q >/dev/null 2>&1; then`,
     `  exec ${cli.command} -p ${shellQuote(name)} "$@" ${args}`,
     'fi',
@@ -164,8 +171,8 @@ marks() {
     for f; do [ ! -L "$f" ] || printf "%s %s\\n" "$( (echo link; readlink "$f") | cksum)" "$f"; done
   ' sh 2>/dev/null || true
 }
-# Classifies the paths from stdin: same (matches this upload), old (matches the last one) or own (changed
-# on the host). Also lists the permissions to change.
+# Classifies each path from stdin as "same" (matches this upload), "old" (matches the previous upload) or
+# "own" (changed on the host). Also lists the permissions to change.
 judge() {
   marks > $work/there
   awk '
@@ -190,7 +197,7 @@ judge() {
   done < $work/guessed > $work/judged
 }
 judged() { sed -n "s/^$1 //p" $work/judged; }
-# Keeps a path, but fails if it blocks a file that must be replaced.
+# Records a path as kept. Fails if keeping it would prevent a Compose file or .env from being replaced.
 stays() {
   kept=$1; shift
   for must; do
@@ -200,11 +207,13 @@ stays() {
 }
 # Succeeds if anything in a writable mount was changed on the host.
 is_own() {
-  # Report an inaccessible folder as an unknown name, because it cannot be fully updated.
+  # An inaccessible folder cannot be fully updated. Print it with a trailing slash, so that it matches no
+  # uploaded path and counts as changed on the host.
   find "$1" ! -type d -print -o -exec sh -c '
     for d; do [ -r "$d" ] && [ -w "$d" ] && [ -x "$d" ] || printf "%s/\\n" "$d"; done
   ' sh {} + > $work/inside 2>/dev/null || true
-  # Compare names first, to avoid hashing a whole database. Never empty a mount just because nothing was sent.
+  # Compare file names first, to avoid hashing a whole database. A mount for which no files were uploaded
+  # also counts as changed, so that it is never emptied.
   folder=$1 awk '
     FILENAME == ARGV[3] { if (!($0 in known)) own = 1; next }
     { path = substr($0, index($0, " ./") + 1); known[path] }
@@ -227,7 +236,7 @@ sed -n 's/^mount //p' .swarmdeck.files $work/sent | LC_ALL=C sort -u | while IFS
   for must; do case $must in "$f"/*) continue 2 ;; esac; done
   if [ -d "$f" ] && is_own "$f"; then printf '%s\\n' "$f" >> $work/whole; fi
 done
-# Skipped folders keep their records from the last upload.
+# For skipped folders, keep the checksums that the previous upload recorded.
 awk -v work=$work '
   FILENAME == ARGV[1] { whole[++count] = $0; next }
   { path = substr($0, index($0, " ./") + 1); isNew = FILENAME == ARGV[3]; its = "" }
@@ -239,7 +248,7 @@ awk -v work=$work '
 mv $work/now $work/sent
 (cd $work/files; with_paths rm -rf < ../not)
 
-# Paths that are still needed but were not sent also keep their records.
+# Also keep the recorded checksums of paths that are still needed but were not uploaded.
 awk '
   { path = substr($0, index($0, " ./") + 1) }
   FILENAME == ARGV[1] { stays[$0]; next }
@@ -262,7 +271,7 @@ judged old | while IFS= read -r f; do
   if is_there "$f"; then stays "$f" "$@"; else printf '%s\\n' "$f" >> $work/gone; fi
 done
 
-# Docker creates an empty folder if a mounted file is missing.
+# Docker creates an empty folder if a mounted file is missing. Remove that folder to make room for the file.
 arrived ! -type d | while IFS= read -r f; do
   ! is_folder "$f" || [ -n "$(find "$f" ! -type d 2>/dev/null | head -n 1)" ] || find "$f" -depth -exec rmdir {} \\; 2>/dev/null || true
 done
@@ -271,17 +280,17 @@ done
 printf '%s\\n' "$@" > $work/always
 arrived | grep -vxF -f $work/always | judge
 judged own | while IFS= read -r f; do stays "$f" "$@"; done
-# A journal from another database would corrupt a database that is kept.
+# If a database is kept, also discard its uploaded journal files, because they would corrupt it.
 { judged same; judged own | sed 'p; s/$/-wal/p; s/-wal$/-shm/p; s/-shm$/-journal/'; } | (cd $work/files; with_paths rm -rf)
 judged mode | while IFS= read -r f; do chmod "\${f%% *}" "\${f#* }" 2>/dev/null || true; done
 
-# Until everything is moved, record both the old and the new files as sent.
+# Record both the old and the new checksums until all files are moved, in case the script is interrupted.
 cat .swarmdeck.files $work/sent > $work/both
 mv $work/both .swarmdeck.files
 arrived > $work/paths
 while IFS= read -r f; do
   new=$work/files/$f
-  # It was already moved or skipped along with its folder.
+  # Skip a file that was already moved or discarded along with its folder.
   is_there "$new" || continue
   if is_folder "$f" && is_folder "$new" && [ -x "$f" ]; then continue; fi
   if is_folder "$f" || { is_folder "$new" && is_there "$f"; } || [ ! -w "\${f%/*}" ]; then
@@ -289,7 +298,7 @@ while IFS= read -r f; do
     stays "$f" "$@"
     continue
   fi
-  # Otherwise mv would follow the symlink.
+  # Remove an existing symlink first, because mv would follow it.
   [ ! -L "$f" ] || rm -f "$f"
   mv -f "$new" "$f"
   # With SELinux, containers can read only files that have the label of the mounted folder.

@@ -20,9 +20,11 @@ export interface ComposeCli {
 export const isComposeV1 = ({ version }: Pick<ComposeCli, 'version'>): boolean => version.startsWith('1.')
 
 /**
- * Finds Compose on the host, and compares daemon ids to verify that it uses the connected Docker daemon.
- * @param socket path of the Docker socket on the host
- * Errors: `standalone.noCompose`, `host.noShell`, `host.rootNeeded`, `docker.permission`, `link.lost`.
+ * Finds Compose on the host, and compares daemon IDs to verify that it uses the connected Docker daemon.
+ * Throws `standalone.noCompose` if Compose is not installed, and `nodeLink.otherMachine` if it uses another
+ * daemon. Can also throw `host.noShell`, `host.rootNeeded`, `docker.permission`, `docker.notRunning` or
+ * `link.lost`.
+ * @param socket the path of the Docker socket on the host
  */
 export async function findCompose(
   engine: Engine,

@@ -1,4 +1,4 @@
-// Compose projects on the connected host.
+// Request handlers for the Compose projects on the connected host.
 import type { ExpiringStore } from '../images/index.ts'
 import type { Handlers } from '../../../shared/contract/index.ts'
 import type { Host } from '../../core/hosts/host.ts'

@@ -1,4 +1,4 @@
-// Compose projects on an engine without a swarm.
+// Manages Compose projects on a Docker host that is not in a swarm.
 import { socketOf } from '../../core/endpoints/endpoint.ts'
 import type { Core } from '../../core/core.ts'
 import { bindTools } from '../../core/actions/defineAction.ts'

@@ -7,9 +7,9 @@ import type { ComposeCli } from './findCompose.ts'
 import type { ProjectBundle } from './projectBundle.ts'
 
 export interface RemoteProjectState {
-  /** Previously sent files that the project still needs. */
+  /** Files from an earlier upload that this upload omits but the project still needs. */
   readonly kept: readonly string[]
-  /** Previously sent files that will be removed, unless they were changed on the host. */
+  /** Files from an earlier upload that will be removed, unless they were changed on the host. */
   readonly removed: readonly string[]
   /** Variables that are not set anywhere. Compose substitutes an empty string. */
   readonly unset: readonly string[]
@@ -23,7 +23,7 @@ export async function inspectRemoteProject(
   signal: AbortSignal,
 ): Promise<RemoteProjectState> {
   const paths = new Set(project.entries.map(({ path }) => path))
-  // An uploaded .env replaces the one on the host.
+  // Do not search a .env file on the host if the upload will replace it.
   const dotEnvs = [...new Set(['.env', join(dirname(project.compose[0] ?? ''), '.env')])]
   const remoteEnvFiles = dotEnvs.filter((path) => !paths.has(path)).map((path) => `"$d"/${shellQuote(path)}`)
   const script = [

@@ -55,7 +55,7 @@ describe.skipIf(!canStartLab || noBase('sid') !== null)('a Compose project, on t
     swarmdeck = await startLabInstance(lab, data)
     connectionId = await swarmdeck.connect('node2')
   })
-  // Leftovers from a failed test would be listed in the next one.
+  // Remove all projects, or the next test would list the projects that a failed test left behind.
   afterEach(() => sh('docker compose ls -aq | xargs -r -I{} docker compose -p {} down -t 1 || true'))
   afterAll(async () => {
     await swarmdeck?.close()
@@ -110,7 +110,7 @@ describe.skipIf(!canStartLab || noBase('sid') !== null)('a Compose project, on t
     expect((await down('kept')).state).toBe('converged')
   })
 
-  it('that was started outside Swarmdeck is listed, warns before a takeover, and can be stopped', async () => {
+  it('is listed and can be stopped if it was started outside Swarmdeck, and warns before an update', async () => {
     const yaml = `services:\n  web:\n    image: ${image}\n    stop_grace_period: 1s\n`
     await sh(`mkdir -p /srv/theirs && printf '${yaml.replaceAll('\n', '\\n')}' > /srv/theirs/compose.yaml`)
     await sh('cd /srv/theirs && docker compose up -d 2>&1')

@@ -28,7 +28,8 @@ type ContainerRecord = z.infer<typeof containerRecord>
 const label = (name: string): string => `com.docker.compose.${name}`
 
 /**
- * Sorted by name. Includes stopped containers, but not one-off containers from `compose run`.
+ * Returns the projects, sorted by name. Each project includes its stopped containers, but not one-off
+ * containers from `compose run`.
  */
 export async function listProjects(
   engine: Engine,

@@ -23,7 +23,10 @@ import { runSteps, type StepProgress, type Outcome, type Step } from '../../core
 import { createLineSplitter, streamOutput } from '../../core/actions/streamOutput.ts'
 import type { ProjectTools } from './projectTools.ts'
 
-/** Uploads the files and runs `compose up`. Errors: `standalone.noCompose`, `host.noShell`, `input.invalid`. */
+/**
+ * Uploads the project's files and runs `compose up`. Throws `input.invalid` if the collected files have
+ * expired. Errors from `findCompose` are passed on.
+ */
 export async function projectUp(
   engine: Engine,
   action: ActionOf<'compose.up'>,
@@ -93,7 +96,7 @@ export async function projectUp(
     describeState: () =>
       folder === ''
         ? 'Nothing was started'
-        : `Containers of ${action.project} that already started keep running; its files are in ${folder}`,
+        : `Containers that have already started keep running. The files of ${action.project} are in ${folder}`,
   })
 }
 
@@ -122,11 +125,14 @@ export async function projectDown(
   }
   return toAcceptedAction(action, [down, checkLeftoversStep(action.project)], {
     done: () => `${action.project} is down${action.volumes ? ' and its volumes were removed' : ''}`,
-    describeState: () => `Parts of ${action.project} may still exist`,
+    describeState: () => `Some containers, networks or volumes of ${action.project} may still exist`,
   })
 }
 
-/** Compose can succeed without finding all containers, for example if the project's files are elsewhere. */
+/**
+ * `compose down` can report success although it missed containers, for example if the project was started
+ * from different Compose files.
+ */
 const checkLeftoversStep = (project: string): Step => ({
   title: 'Check for leftover containers',
   async *run(tools: StepTools, signal): AsyncGenerator<StepProgress, Outcome> {

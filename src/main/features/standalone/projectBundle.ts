@@ -1,4 +1,4 @@
-// Collects a Compose project's files, which are held until `compose.up` sends them to the host.
+// Collects a Compose project's files. Swarmdeck keeps this bundle until `compose.up` uploads it to the host.
 import { statSync } from 'node:fs'
 import { join, dirname, normalize } from 'node:path/posix'
 import { AppError } from '../../../shared/errors.ts'
@@ -18,7 +18,7 @@ import { isRecord, listOf, recordOf } from '../../../shared/util/json.ts'
  * in the file count.
  */
 export const mountsFile = '.swarmdeck.mounts'
-/** Archive entry that lists `keptPaths`, one per line. */
+/** The name of the archive entry that lists `ProjectBundle.keptPaths`, one per line. */
 export const keepListFile = '.swarmdeck.stays'
 
 export interface ProjectBundle {
@@ -35,9 +35,12 @@ export interface ProjectBundle {
    */
   readonly keptPaths: readonly string[]
   readonly profiles: readonly string[]
-  /** Images to pull, including the base images of builds in the folder. */
+  /** The images to pull. Includes the base images of the Dockerfiles in the uploaded folder. */
   readonly images: readonly string[]
-  /** Dockerfile paths relative to the project folder. The files may not exist. `.` marks an inline or external Dockerfile. */
+  /**
+   * Dockerfile paths, relative to the project folder. The files may not exist. The path `.` stands for a
+   * Dockerfile that is inline or outside the project.
+   */
   readonly dockerfiles: readonly string[]
   readonly files: number
   readonly bytes: number
@@ -46,8 +49,10 @@ export interface ProjectBundle {
 }
 
 /**
- * @param folder a local folder to send for builds and relative mounts. Files in `source` take precedence.
- * Errors: `input.invalid` for paths outside the folder, invalid variable names or an unreadable folder.
+ * Throws `input.invalid` if a path is outside the project folder, a variable name is invalid, a Compose file
+ * is missing or the folder cannot be read.
+ * @param folder a local folder to upload for builds and relative mounts. If `source` has a file with the same
+ * path, the file from `source` is used.
  */
 export async function createProjectBundle(
   source: StackSource,
@@ -117,8 +122,8 @@ export async function createProjectBundle(
 
 /**
  * Finds the paths and images that the Compose files refer to. Referenced files are uploaded even if
- * .dockerignore excludes them. Writable folders are an exception, because they hold data from containers
- * on this computer.
+ * .dockerignore excludes them. However, .dockerignore still applies to folders that are mounted writable,
+ * because they may contain data that containers wrote on this computer.
  */
 function findReferences(source: StackSource): {
   needed: string[]
@@ -169,7 +174,10 @@ function isFile(path: string): boolean {
 
 const normalizePath = (path: string): string => normalize(path).replace(/\/$/, '')
 
-/** Makes the entry readable by its owner. Rejects line breaks, because the manifest has one path per line. */
+/**
+ * Makes the entry readable by its owner. Throws if its path contains a line break, because the unpack script
+ * reads one path per line.
+ */
 function toUnpackableEntry(entry: TarEntry): TarEntry {
   if (entry.path.includes('\n'))
     throw new AppError('input.invalid', `The name of ${JSON.stringify(entry.path)} has a line break in it.`, {
@@ -191,7 +199,7 @@ function toProjectPath(path: string): string {
 }
 
 interface Mount {
-  /** As written in the file, with variables substituted. */
+  /** The host path as written in the Compose file, with variables substituted. */
   readonly source: string
   readonly isWritable: boolean
 }
@@ -232,12 +240,12 @@ interface ImageSources {
 }
 
 interface Build {
-  /** Relative to the Compose file. `.` if the Dockerfile is inline or outside the project. */
+  /** The path relative to the Compose file, or `.` if the Dockerfile is inline or outside the project. */
   readonly dockerfile: string
   readonly args: Readonly<Record<string, string>>
 }
 
-/** Never throws, because Compose reports invalid files itself. */
+/** Lists the images and builds of a Compose file. Never throws, because Compose reports invalid files itself. */
 function findImageSources(text: string, lookup: Lookup): ImageSources {
   const interpolate = (value: unknown): string =>
     typeof value === 'string' || typeof value === 'number' ? substitute(String(value), lookup).text : ''

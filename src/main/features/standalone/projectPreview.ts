@@ -29,7 +29,7 @@ export async function projectPreview(
     text: `Uses ${cli.command} ${cli.version} on ${host.address}`,
     detail: [
       isComposeV1(cli)
-        ? 'Compose v1 reached end of life in 2023 and rejects newer keys. Install docker-compose-plugin on the host to get v2.'
+        ? 'Compose v1 reached end of life in 2023 and rejects newer Compose file options. Install docker-compose-plugin on the host to get v2.'
         : '',
       cli.asRoot ? 'Compose runs as root.' : '',
     ]
@@ -51,7 +51,7 @@ export async function projectPreview(
         {
           tone: 'busy',
           text: `${files} ${files === 1 ? 'file' : 'files'} (${formatPreciseBytes(bytes)}) will be sent to ${host.address}`,
-          detail: `They are stored in ~/.local/share/swarmdeck/projects/${action.project}, which only its owner can read.`,
+          detail: `The files are stored in ~/.local/share/swarmdeck/projects/${action.project}, which only its owner can read.`,
         },
         ...describeRemoteState(remote),
         existing === undefined
@@ -59,7 +59,7 @@ export async function projectPreview(
           : {
               tone: 'warn',
               text: `${existing.running} of ${existing.containers.length} containers running; changed containers are recreated`,
-              detail: 'Services that are no longer in the files are removed.',
+              detail: 'Services that are no longer in the Compose files are removed.',
             },
         ...(existing === undefined || isManagedBySwarmdeck(existing)
           ? []
@@ -112,7 +112,7 @@ function describeRemoteState({ kept, removed, unset }: RemoteProjectState): Cons
       names: removed,
       text: `${removed.length} ${file} removed from the host: ${formatFileList(removed)}`,
       detail:
-        'They are from an earlier upload and are no longer used. Files that were changed on the host are kept.',
+        'These files are from an earlier upload and are no longer used. Files that were changed on the host are kept.',
     },
     {
       tone: 'ok' as const,
@@ -137,5 +137,5 @@ const describeExternalProject = ({ folder }: ComposeProject): Consequence => ({
   tone: 'warn',
   text: `The project was started outside Swarmdeck, from ${folder}`,
   detail:
-    'Those files are kept but no longer used. Relative mounts will point to the uploaded files instead, so send the whole folder if it contains data.',
+    'The files in that folder are kept but no longer used. Relative mounts will point to the uploaded files instead. If that folder contains data, include the data in the upload.',
 })

@@ -2,6 +2,6 @@ import type { ActionTools } from '../../core/actions/tools.ts'
 import type { ProjectBundle } from './projectBundle.ts'
 
 export interface ProjectTools extends ActionTools {
-  /** Takes the id returned by `standalone.hold`. Errors: `input.invalid` if it has expired. */
+  /** Returns the files that `standalone.hold` collected under this ID. Throws `input.invalid` if they have expired. */
   project(id: string): ProjectBundle
 }

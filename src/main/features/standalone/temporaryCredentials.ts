@@ -10,7 +10,10 @@ import type { ComposeCli } from './findCompose.ts'
 
 const CHECK_TIMEOUT_MS = 10_000
 
-/** Keyed by registry, such as `docker.io`. Registries without saved credentials are omitted. */
+/**
+ * Returns the saved credentials for the images' registries, keyed by registry name, such as `docker.io`.
+ * Registries without saved credentials are omitted.
+ */
 export function findSavedCredentials(
   images: readonly string[],
   getSaved: (server: string) => RegistryAuthConfig | null,
@@ -28,8 +31,8 @@ export function findSavedCredentials(
  * Returns the host user's Docker config.json with Swarmdeck's saved credentials added. Credentials that
  * the registry rejects are skipped, so that they do not override those on the host. The result contains
  * secrets, so send it only over stdin.
- * @param log never receives secrets
- * @returns null if no credentials remain. Throws shell errors and the signal's reason.
+ * Returns null if all credentials were rejected. Shell errors and the signal's abort reason are passed on.
+ * @param log receives a status line for each registry. The lines contain no secrets.
  */
 export async function buildTemporaryConfig(
   engine: Engine,
@@ -108,12 +111,13 @@ function readConfig(text: string): z.infer<typeof configFile> {
 const folder = '${DOCKER_CONFIG:-$HOME/.docker}'
 
 /**
- * Script lines that read a Docker config from stdin. The script must not end with `exec`, or the cleanup would
- * not run. The rest of the user's config folder, including the Compose plugin, is symlinked.
+ * Script lines that read a Docker config from stdin and save it in a temporary folder. Everything else in the
+ * user's Docker config folder, such as the Compose plugin, is symlinked there. A script that uses these lines
+ * must not end with `exec`, or the temporary folder would not be deleted.
  */
 export const temporaryConfigLines: readonly string[] = [
   'swarmdeck_config=$(mktemp -d) || exit 1',
-  // The signal goes to the whole process group, so the cleanup has to ignore it.
+  // Stopping the script signals its whole process group. The cleanup ignores signals so that `rm` can finish.
   `trap 'trap "" HUP INT TERM; rm -rf "$swarmdeck_config"' EXIT; trap 'exit 1' HUP INT TERM`,
   `for f in "${folder}"/*; do [ "\${f##*/}" = config.json ] || [ ! -e "$f" ] || ln -s "$f" "$swarmdeck_config"; done`,
   '(umask 077; cat > "$swarmdeck_config/config.json") || exit 1',

@@ -13,12 +13,12 @@ export interface NodeRef {
 const TIMEOUT_MS = 12_000
 
 /**
- * Returns the volume to migrate to. A request that copies no data and sets no options reuses an existing
- * volume. This is how a migration is undone.
- * Throws `input.invalid` for `name` in these cases:
+ * Returns the spec of the volume to migrate to. If the request copies no data and sets no options, an existing
+ * volume with that name is reused. This lets the user undo a migration by migrating back to the old volume.
+ * Throws `input.invalid` for the `name` field in these cases:
  * - Any node has the volume with different options.
  * - A node in `copiedOn` already has the volume.
- * Connection errors are thrown only for nodes in `copiedOn`.
+ * `copiedOn` lists the nodes on which data will be copied. Connection errors from other nodes are ignored.
  */
 export async function checkVolumeName(
   requested: VolumeSpec,
@@ -67,7 +67,7 @@ const formatSubject = (hostnames: readonly string[]): string =>
 const optionsConflictError = (name: string, hostnames: readonly string[]): AppError =>
   new AppError(
     'input.invalid',
-    `${formatSubject(hostnames)} a volume named ${name} with different options, which tasks there would use.`,
+    `${formatSubject(hostnames)} a volume named ${name} with different options. Tasks there would mount that volume instead of the new one.`,
     { field: 'name', hint: `Choose another name, or remove ${name} there first.` },
   )
 

@@ -9,14 +9,14 @@ import type { StepProgress } from '../../core/actions/steps.ts'
 import { copyCommand, toCopyError, type CopyMode } from './copyScript.ts'
 import type { VolumeSpec } from './volumeApi.ts'
 
-/** Identifies copy containers that were left behind by a crash. */
+/** The label of the temporary containers that copy volumes. It identifies any that a crash left behind. */
 export const copyLabel = 'swarmdeck.volume-copy'
 
 /**
- * Runs the copy in a temporary container, and pulls its image if needed. It keeps waiting after a
- * reconnect and always removes the container.
- * Errors: `image.unresolved`, `volume.mountFailed`, `input.invalid` if data would be overwritten,
- * `host.commandFailed` with cp's output, or the signal's abort reason.
+ * Runs the copy in a temporary container, and pulls its image if needed. If the connection drops, this
+ * function reconnects and keeps waiting for the container. The container is always removed afterward.
+ * Throws `input.invalid` if data would be overwritten, and `host.commandFailed` if the copy fails. Can also
+ * throw `image.unresolved`, `volume.mountFailed` or the signal's abort reason.
  */
 export async function* copyData(
   host: Host,

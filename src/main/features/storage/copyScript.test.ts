@@ -90,7 +90,7 @@ describe.each(shells)('copying a volume in $name', ({ words: [program = '', ...r
     expect(statSync(to).mode & 0o7777).toBe(0o700)
   })
 
-  it('copies nothing in a check, but finds a name conflict', async () => {
+  it('detects a name conflict in a dry run, without copying anything', async () => {
     mode = 'check'
     expect(await copy()).toBeNull()
     expect(readdirSync(to)).toEqual([])

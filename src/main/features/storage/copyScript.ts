@@ -1,7 +1,7 @@
 // The shell script that copies a volume. It checks that nothing would be overwritten, copies, and verifies.
 import { AppError } from '../../../shared/errors.ts'
 
-/** Chosen so that they do not collide with the exit codes of cp or the shell. */
+/** The script's exit codes. They must not collide with the exit codes of cp or the shell. */
 const exitCodes = { samePlace: 81, taken: 82, ownersLost: 83, differs: 84 } as const
 
 /**
@@ -39,7 +39,7 @@ const script = [
   'for each in "$from"/* "$from"/.[!.]* "$from"/..?*; do',
   '  name=${each##*/}',
   '  [ -e "$to/$name" ] || [ -L "$to/$name" ] || continue',
-  // An unmatched glob expands to itself.
+  // Skip a glob that matched no files, which the shell passes through as literal text.
   '  [ -e "$each" ] || [ -L "$each" ] || continue',
   // Many file systems have a lost+found folder. It does not count as a conflict if it is empty in the
   // source.
@@ -62,7 +62,7 @@ const script = [
 
 /**
  * Returns the container's `Cmd`.
- * @param probe a unique file name, because others may use the same share
+ * @param probe the name of a temporary test file. It must be unique, because other copies may use the same share.
  */
 export const copyCommand = (from: string, to: string, probe: string, mode: CopyMode): string[] => [
   'sh',
@@ -115,10 +115,10 @@ export function toCopyError(
   }
   if (status === exitCodes.differs) {
     return new AppError('host.commandFailed', `The copy in ${to} does not match ${from}.`, {
-      hint: `${from} is unchanged. Check that nothing else writes to it and that the target has free space. On a share, remove the copied files before you try again.`,
+      hint: `${from} is unchanged. Check that nothing else writes to it and that the target has free space. If the target is a network share, remove the copied files before you try again.`,
     })
   }
   return new AppError('host.commandFailed', `Copying ${from} failed: ${output || `status ${status}`}.`, {
-    hint: 'The old volume is unchanged. Fix the error and try again. On a share, remove any copied files first.',
+    hint: 'The old volume is unchanged. Fix the error and try again. If the target is a network share, remove any copied files first.',
   })
 }

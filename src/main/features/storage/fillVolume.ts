@@ -24,7 +24,8 @@ const CLEANUP_TIMEOUT_MS = 20_000
 
 /**
  * Uploads the files through a container that is never started, and pulls its image if needed. Safe to retry.
- * Errors: `image.unresolved`, `object.name`, or any Docker error.
+ * Throws `image.unresolved` if the image cannot be pulled, and `object.name` if the volume exists with
+ * different options. Errors from Docker are passed on.
  */
 export async function fillVolume(
   engine: Engine,

@@ -92,8 +92,8 @@ function findDifferences(
 }
 
 /**
- * Returns mount failures by volume name. If an error does not name a volume, it is included only if the
- * service has exactly one volume.
+ * Returns the tasks' mount failures by volume name. Some Docker errors do not name the volume. Such an error
+ * is attributed to the service's volume if the service has exactly one, and is skipped otherwise.
  */
 export function findMountFailures(
   mounts: ServiceMounts,
@@ -120,7 +120,7 @@ export function findMountFailures(
   return found
 }
 
-/** Sorted newest first. */
+/** Returns the mount failures of a stack's services, newest first. */
 export function failedMountsOf(
   stack: string,
   mounts: ServiceMounts,

@@ -1,4 +1,4 @@
-// Handlers for volumes, share profiles and share tests. Tests are recorded in the audit log.
+// Request handlers for volumes and network shares. Each test of a share is recorded in the audit log.
 import { z } from 'zod'
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -29,9 +29,9 @@ const smallImagePattern = /(?:^|\/)(?:busybox|alpine)(?::|@|$)/
 const fallbackImage = 'busybox:stable'
 
 /**
- * Picks an image with a shell, for testing shares and copying volumes. To avoid a pull, it prefers an
- * image that a service uses, then any suitable image on the connected node. The fallback is BusyBox from
- * Docker Hub.
+ * Picks an image with a shell, for testing shares and copying volumes. To avoid a pull, it looks for a BusyBox
+ * or Alpine image, first among the services and then on the connected node. If there is none, it returns
+ * BusyBox from Docker Hub.
  */
 async function findHelperImage(engine: Engine, state: ClusterState, signal: AbortSignal): Promise<string> {
   const used = [...state.services.values()].map(({ image }) => image.replace(/@sha256:.*$/, ''))

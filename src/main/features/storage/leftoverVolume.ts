@@ -2,4 +2,4 @@ import { formatList } from '../../core/actions/consequence.ts'
 
 /** Describes a volume that a failed or stopped operation created and then could not remove. */
 export const describeLeftoverVolume = (volume: string, hostnames: readonly string[]): string =>
-  `The new volume ${volume} could not be removed from ${formatList(hostnames)}; remove any container that "docker ps -a --filter volume=${volume}" lists there, then run "docker volume rm ${volume}"`
+  `The new volume ${volume} could not be removed from ${formatList(hostnames)}. To remove it yourself, delete the containers listed by "docker ps -a --filter volume=${volume}" there, then run "docker volume rm ${volume}"`

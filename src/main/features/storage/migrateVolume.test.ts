@@ -189,7 +189,7 @@ it('previews a migration that omits `copy`, but refuses to run it', async () => 
 })
 
 describe('a migration that stops services for its copy', () => {
-  it('journals their replica counts from before the stop until they run again', async () => {
+  it('keeps the replica counts in the journal until the services run again', async () => {
     const app = { id: 's1', name: 'app', from: 2, to: 0 }
     const whileCopying: object[] = []
     await runMigration(migration, ({ detail }) => {
@@ -204,7 +204,7 @@ describe('a migration that stops services for its copy', () => {
   })
 })
 
-it('does not wait for a job that it moved, because other services may be stopped meanwhile', async () => {
+it('does not wait for a migrated job to finish, because other services may still be stopped', async () => {
   isJob = true
   copy = { Status: 'exited', ExitCode: 0 }
   expect(await runMigration(migration)).toBeNull()
@@ -234,7 +234,7 @@ describe('a migration keeps a service on its node', () => {
     pinnedTo.length = 0
   })
 
-  it('if it moves to a share, but only while it has another local volume', async () => {
+  it('after a move to a share only if the service has another local volume', async () => {
     const toShare = { ...migration, options: share, copy: false, stopFirst: false }
     await runMigration(toShare)
     expect({ mounted, pinnedTo }).toEqual({ mounted: 'data-2', pinnedTo: [] })

@@ -1,4 +1,5 @@
-// Migrates a stack's volume on a real swarm. The service has no placement constraint, so Swarmdeck must pin it.
+// Migrates a stack's volume on a real swarm. The service has no placement constraint, so Swarmdeck must add
+// a temporary one to keep the service on the node with its data.
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
@@ -76,7 +77,7 @@ describe.skipIf(!hasLab)('migrating a volume', () => {
     return observe()
   }
 
-  it('keeps the data, and the saved file stays on the new volume', { tags: 'data' }, async () => {
+  it('keeps the data, and updates the saved stack file to use the new volume', { tags: 'data' }, async () => {
     const before = await deployWithData()
     await runToSuccess(lab, { ...migrate, stopFirst: true, removeOld: true })
     expect(observe()).toEqual({ ...before, volume: 'mig_new' })

@@ -25,7 +25,7 @@ beforeAll(async () => {
 })
 afterAll(() => demo.close())
 
-it('backup rules and the stack file follow a migration to a CIFS share, and a new mount', async () => {
+it('updates backup rules and the stack file after a migration to a CIFS share and after a new mount', async () => {
   const { connectionId } = demo
   const client = clientOf(demo)
   await deployWithVolume(demo, 'm', 'nginx:1.27')

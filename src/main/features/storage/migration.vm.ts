@@ -44,7 +44,7 @@ describe.skipIf(!hasVm)('migrating to NFS', { timeout: 1_200_000 }, () => {
     tryInVm('sh', '-c', 'rm -rf /srv/nfs/mig-team /srv/nfs/mig-new')
   }, VM_TIMEOUT_MS)
 
-  it('tests the folder first, keeps a shared folder with its owner, and creates a missing one', async () => {
+  it('tests the target folder first, keeps the owner of a shared folder, and creates a missing folder', async () => {
     await deployWithVolume(lab, 'mig', image, VM_TIMEOUT_MS)
     const node = dockerIn(1, 'service', 'ps', '--format', '{{.Node}}', 'mig_app').split('\n')[0] ?? ''
     inVm('lab.sh', 'exec', node, 'sh', '-c', 'echo precious >/var/lib/docker/volumes/mig_data/_data/file')

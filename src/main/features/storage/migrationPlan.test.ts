@@ -168,7 +168,7 @@ describe('local volumes on several nodes', () => {
     onAll('data', {})
     const { note } = await preview({})
     expect(note).toBe(
-      'You can undo this by migrating data-2 back to data without copying. Anything written in between stays in data-2.',
+      'You can undo this by migrating data-2 back to data without copying. Data written after this migration stays in data-2.',
     )
     onAll('data-2', {})
     const back = { volume: 'data-2', name: 'data' }
@@ -181,7 +181,8 @@ describe('a new name that is already taken on a node', () => {
   const expectedError = {
     code: 'input.invalid',
     field: 'name',
-    message: 'node3 already has a volume named data-2 with different options, which tasks there would use.',
+    message:
+      'node3 already has a volume named data-2 with different options. Tasks there would mount that volume instead of the new one.',
     hint: 'Choose another name, or remove data-2 there first.',
   }
   beforeEach(() => {

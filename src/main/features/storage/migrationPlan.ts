@@ -1,4 +1,5 @@
-// Plans a volume migration: which data to copy, and which services to stop and move. Read-only.
+// Plans a volume migration without changing anything. The plan lists the data to copy, the services to stop
+// and the services to switch to the new volume.
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { shareAddress, volumeKind } from '../../../shared/storage/shareOptions.ts'
@@ -23,7 +24,7 @@ export type MigrateAction = ActionOf<'volume.migrate'>
 
 export interface MigrationPlan {
   readonly usage: VolumeUsage
-  /** Contains the unmasked password, if any. */
+  /** If the volume is a share with a password, its options contain that password in plain text. */
   readonly newVolume: VolumeSpec
   /** One entry per service, even if it mounts the volume several times. */
   readonly services: ReadonlyArray<{
@@ -38,9 +39,12 @@ export interface MigrationPlan {
   readonly copies: readonly VolumeInstance[]
   /** Volumes that point to the same files as the new volume, and so need no copy. */
   readonly inPlace: readonly VolumeInstance[]
-  /** Replicated services that are stopped for the copy, with their replicas. */
+  /** The replicated services to stop during the copy, with the replica counts to restore afterward. */
   readonly stops: readonly StoppedService[]
-  /** Replicated services that keep running and must be pinned to the nodes that have their data. */
+  /**
+   * Replicated services that keep running. Each needs a temporary placement constraint, so that its new tasks
+   * start on the nodes that have its data.
+   */
   readonly holds: readonly StoppedService[]
   /** Services that keep running during the copy. */
   readonly keepRunning: readonly string[]
@@ -100,7 +104,8 @@ export async function planMigration(
   const raw = ids.length === 0 ? [] : await listRawServices(engine, ids, signal)
   const known = raw.map((each) => ({ ...normalizeService(each), spec: rawService.parse(each).Spec }))
   const isShare = ['nfs', 'cifs'].includes(volumeKind(target.driver, target.options))
-  // A share's volume exists only on the nodes that have mounted it.
+  // Docker creates a share's volume only on the nodes that mount it. Record the nodes that run the copy, so
+  // that backup rules can point to a node that has the volume.
   const copiedTo = isShare && copies.length > 0 ? { nodeIds: copies.map(({ node }) => node.id) } : {}
   const services = known.map(({ id, name: service, image, spec }) => {
     const to = withStackLabel(target, spec, action.volume)
@@ -151,15 +156,15 @@ function assertDataReachable(
 }
 
 /**
- * Throws `input.invalid` if the source contains the target or the reverse. Also throws it if different
- * data would be merged into one share.
+ * Selects the volumes to copy from. Throws `input.invalid` if the source and target folders are nested, or if
+ * different data from several nodes would be merged into one share.
  */
 function selectCopySources(
   { copyFrom: from }: MigrateAction,
-  held: readonly VolumeInstance[],
+  instances: readonly VolumeInstance[],
   newVolume: VolumeSpec,
 ): readonly VolumeInstance[] {
-  const chosen = held.filter(
+  const chosen = instances.filter(
     (each) =>
       (from === undefined || from.includes(each.node.id) || from.includes(each.node.hostname)) &&
       compareLocations(each, newVolume) !== 'same',
@@ -192,7 +197,7 @@ function selectCopySources(
   )
 }
 
-const getDataKey = (held: VolumeInstance): string => {
-  const isShared = ['nfs', 'cifs'].includes(volumeKind(held.driver, held.options))
-  return (isShared ? getVolumeLocation(held) : null) ?? held.node.id
+const getDataKey = (instance: VolumeInstance): string => {
+  const isShared = ['nfs', 'cifs'].includes(volumeKind(instance.driver, instance.options))
+  return (isShared ? getVolumeLocation(instance) : null) ?? instance.node.id
 }

@@ -113,8 +113,8 @@ export async function previewMigration(action: MigrateAction, context: ActionCon
 }
 
 /**
- * Adds to the preview how the change affects the stack file of each service.
- * @param stale the warning to show if a stack file is not updated
+ * Extends a preview with the changes to each service's stack file.
+ * @param getOutdatedWarning returns the warning to show if a stack file will not be updated
  */
 export async function withStackFiles(
   body: PreviewBody,
@@ -170,7 +170,7 @@ function describeCopies(
       ? [
           consequence(
             'idle',
-            `An empty target folder gets the owner and mode of ${volume}.`,
+            `If the target folder is empty, it gets the same owner and permissions as ${volume}.`,
             'A folder that already contains files keeps its permissions, so make sure the services can write to it.',
           ),
         ]
@@ -197,5 +197,5 @@ function describeUndo(
 ): string {
   return instances.length > 0 && inPlace.length === instances.length
     ? 'You can undo this by migrating back to the old options. Both volumes use the same files.'
-    : `You can undo this by migrating ${name} back to ${volume} without copying. Anything written in between stays in ${name}.`
+    : `You can undo this by migrating ${name} back to ${volume} without copying. Data written after this migration stays in ${name}.`
 }

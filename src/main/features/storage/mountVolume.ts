@@ -39,8 +39,9 @@ const isPlain = ({ driver, options }: VolumeSpec): boolean =>
   driver === 'local' && Object.keys(options).length === 0
 
 /**
- * Adds the stack label that `docker stack deploy` would add, so that the next deploy does not restart the service.
- * A local volume without options or labels is treated as external, unless it replaces a volume that the stack owned.
+ * Adds the stack label that `docker stack deploy` would add, so that the next deploy does not restart the
+ * service. External volumes get no stack label. A local volume without options or labels counts as external,
+ * unless it replaces a volume that belonged to the stack.
  * @param replaces the name of the volume being replaced
  */
 export function withStackLabel(volume: VolumeSpec, spec: RawSpec, replaces?: string): VolumeSpec {
@@ -54,7 +55,7 @@ export function withStackLabel(volume: VolumeSpec, spec: RawSpec, replaces?: str
     : { ...volume, labels: { ...volume.labels, [stackLabel]: stack } }
 }
 
-/** Errors: `input.invalid` for `target` if that path is already mounted. */
+/** Returns the spec with the mount added. Throws `input.invalid` if the target path already has a mount. */
 export function mountedSpec(
   spec: RawSpec,
   { target, readOnly }: Pick<MountAction, 'target' | 'readOnly'>,
@@ -83,7 +84,7 @@ export function mountedSpec(
   return withMounts(spec, [...mountsOf(spec), added])
 }
 
-/** Errors: `engine.notFound` if nothing is mounted at the target. */
+/** Returns the spec without the mount. Throws `engine.notFound` if nothing is mounted at the target path. */
 export function unmountedSpec(spec: RawSpec, target: string): RawSpec {
   const existing = mountAt(spec, target)
   if (existing === undefined)
@@ -96,7 +97,7 @@ export function unmountedSpec(spec: RawSpec, target: string): RawSpec {
   )
 }
 
-/** Errors: `input.invalid` if the path is already mounted or a required password is not stored. */
+/** Throws `input.invalid` if the target path already has a mount, or if a required password is not saved. */
 export async function mountVolume(action: MountAction, context: ActionContext): Promise<AcceptedAction> {
   const { engine, tools, signal } = context
   const { volumeSpec: request } = await resolveVolume(
@@ -122,7 +123,7 @@ export async function mountVolume(action: MountAction, context: ActionContext): 
   }
 }
 
-/** Errors: `engine.notFound` if nothing is mounted at the target. */
+/** Throws `engine.notFound` if nothing is mounted at the target path. */
 export async function unmountVolume(action: UnmountAction, context: ActionContext): Promise<AcceptedAction> {
   const { id, name, accepted } = await changeMounts(context, action, (spec) =>
     unmountedSpec(spec, action.target),

@@ -40,7 +40,7 @@ export function moveServiceStep(
   return {
     title: `Move ${name}`,
     async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
-      let kept: StackFileResult = { warnings: [] }
+      let fileResult: StackFileResult = { warnings: [] }
       // Declared outside the request so that retries reuse them.
       let saveFile: Awaited<ReturnType<PrepareFileSave>> | undefined
       let originalSpec: RawSpec | undefined
@@ -54,7 +54,7 @@ export function moveServiceStep(
         })
         if (started === null) return { state: 'stopped' }
         if (saveFile !== undefined && mountsVolume(started.value, move.from))
-          kept = await saveFile([started.value, movedSpec(started.value, move)])
+          fileResult = await saveFile([started.value, movedSpec(started.value, move)])
       } catch (error) {
         if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
         return { state: 'skipped', detail: 'The service has been removed' }
@@ -64,7 +64,7 @@ export function moveServiceStep(
         // Do not wait for jobs. They can take hours, or depend on a service that is still stopped.
         result = yield* watch(tools, signal, watchServiceUpdate(id, false, { skipJob: true }))
       } finally {
-        kept.onEnd?.(
+        fileResult.onEnd?.(
           result?.state ?? 'detached',
           result?.detail ?? 'Swarmdeck stopped watching before the update finished',
         )
@@ -78,8 +78,8 @@ export function moveServiceStep(
         yield { detail: 'Updating backup rules', log: [`Updated the backup rules ${formatList(changed)}`] }
       if (result === null) return { state: 'stopped' }
       if (result.state === 'converged') {
-        onDone(kept.warnings)
-        return { state: 'done', detail: [result.detail, ...kept.warnings].join('. ') }
+        onDone(fileResult.warnings)
+        return { state: 'done', detail: [result.detail, ...fileResult.warnings].join('. ') }
       }
       if (result.state === 'superseded') return { state: 'skipped', detail: result.detail }
       throw new AppError('engine.failed', `${name} is not running with the new volume. ${result.detail}.`, {
@@ -94,7 +94,7 @@ export function moveServiceStep(
 
 const USAGE_TIMEOUT_MS = 15_000
 
-/** @returns the names of the changed rules */
+/** Points the backup rules at the new volume. Returns the names of the rules that changed. */
 async function updateRules(
   { from, to, constraints, nodeIds }: VolumeMove,
   isComplete: boolean,
@@ -123,7 +123,7 @@ async function updateRules(
     const tasks = await readTasks(engine, filters, names, signal)
     return tasks.some(({ nodeId }) => nodeId !== null && !nodes.some(({ id }) => id === nodeId))
   }
-  // If the cluster does not respond, backing up both volumes is the safe choice.
+  // If the check fails, assume that the old volume is still in use, so that both volumes are backed up.
   const isInUse = !isComplete || (await isOldInUse().catch(() => true))
   return followMove({ from, to: to.name, nodes, isOldInUse: isInUse })
 }
@@ -142,9 +142,9 @@ export function movedSpec(spec: RawSpec, { from, to, constraints }: VolumeMove):
     if (each.Type !== 'volume' || each.Source !== from) return each
     // Keep the mount unchanged if only the node changes.
     if (to.name === from && isPlain && (each.VolumeOptions?.['DriverConfig'] ?? null) === null) return each
-    const { DriverConfig: _, Labels: __, ...kept } = each.VolumeOptions ?? {}
+    const { DriverConfig: _, Labels: __, ...otherOptions } = each.VolumeOptions ?? {}
     const options = {
-      ...kept,
+      ...otherOptions,
       ...(isPlain ? {} : { DriverConfig: { Name: to.driver, Options: to.options } }),
       ...(Object.keys(to.labels).length === 0 ? {} : { Labels: to.labels }),
     }

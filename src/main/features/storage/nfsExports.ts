@@ -12,7 +12,8 @@ const EXIT_NOT_FOUND = 127
 
 /**
  * Runs `showmount -e` (NFS version 3) on each ready node in turn, because a firewall may block some nodes.
- * Errors: `volume.mountFailed` if no node gets a response, `host.commandFailed` if no node has showmount.
+ * Throws `volume.mountFailed` if no node gets a response from the server, and `host.commandFailed` if no node
+ * has showmount.
  */
 export async function listNfsExports(
   tools: Pick<ActionTools, 'nodeHost'>,

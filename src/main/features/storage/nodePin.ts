@@ -1,6 +1,6 @@
-// A pin is a temporary placement constraint that keeps a service on the nodes with its data while its tasks are replaced.
-// Adding or removing a pin restarts no tasks, because SwarmKit's IsTaskDirty ignores a placement change if the
-// task's node still qualifies.
+// A pin is a temporary placement constraint. While a service's tasks are replaced, the pin keeps the service
+// on the nodes that have its data. Adding or removing a pin restarts no tasks, because Swarm ignores a
+// placement change if the task's node still qualifies (see IsTaskDirty in SwarmKit).
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { textOf } from '../../../shared/util/json.ts'
@@ -26,8 +26,8 @@ export const withConstraints = (spec: RawSpec, constraints: readonly string[]): 
 })
 
 /**
- * Returns a spec that pins the service to `dataNodes`, without applying it. Records the pin in the
- * journal, where it replaces any previous pin.
+ * Returns a spec that constrains the service to `dataNodes`. The caller must update the service. The
+ * constraint is recorded in the journal, where it replaces the service's previous entry.
  */
 export function addPin(
   { ID: id, Spec: spec }: RawService,
@@ -43,7 +43,7 @@ export function addPin(
   const pinnedNodeIds = allowedNodeIds.filter((node) => dataNodes.includes(node))
   const excludedNodeIds =
     pinnedNodeIds.length === 0 ? [] : allowedNodeIds.filter((node) => !dataNodes.includes(node))
-  // Constraints have no "or", so several nodes are selected by excluding the rest.
+  // Swarm constraints have no OR operator. To allow several nodes, exclude all the other nodes.
   const constraints =
     pinnedNodeIds.length === 1 && excludedNodeIds.length > 0
       ? [`node.id==${pinnedNodeIds[0]}`]
@@ -53,7 +53,7 @@ export function addPin(
   return isUnchanged ? spec : withConstraints(spec, [...userConstraints, ...constraints])
 }
 
-/** Pins a service without changing anything else. */
+/** Adds a temporary placement constraint to a service, without changing the rest of its spec. */
 export async function pinService(
   engine: Engine,
   id: string,
@@ -67,7 +67,10 @@ export async function pinService(
   if (apply(current) !== current.Spec) await changeService(engine, id, { apply }, signal)
 }
 
-/** Keeps the pin if an unfinished service move still needs it. `releaseLater` removes that pin afterward. */
+/**
+ * Removes a temporary placement constraint. Does nothing if an unfinished service move still needs the
+ * constraint. In that case, `releaseLater` removes it after the move.
+ */
 export async function removePin(
   engine: Engine,
   pin: Pin,

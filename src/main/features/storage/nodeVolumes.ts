@@ -1,4 +1,4 @@
-// Lists a node's volumes, and its containers with their volumes and ports.
+// Lists the volumes and containers on a node.
 import { z } from 'zod'
 import type { NodeVolume } from '../../../shared/model/volume.ts'
 import { volumeKind } from '../../../shared/storage/shareOptions.ts'
@@ -41,7 +41,7 @@ const containerRecord = z.object({
 
 export type EngineVolume = Omit<NodeVolume, 'nodeId' | 'hostname'> & {
   readonly name: string
-  /** A fingerprint of the volume's passwords. It never leaves the main process. */
+  /** A hash of the passwords in the volume's options, for comparing them. It never leaves the main process. */
   readonly passwordMark: string
   /**
    * The ID of a cluster (CSI) volume. Every manager lists these volumes. Null for a volume that belongs to
@@ -56,16 +56,16 @@ export interface EngineContainer {
   /** Null for a standalone container. */
   readonly service: string | null
   readonly running: boolean
-  /** Exited or dead. False for a container that is only created or paused. */
+  /** True if the container's state is `exited` or `dead`. */
   readonly ended: boolean
   /** The image reference that the container was created with. `imageId` is the resolved image ID. */
   readonly image: string
   readonly imageId: string
   /** The size of the writable layer, or 0 if sizes were not requested. */
   readonly sizeBytes: number
-  /** The names and IDs of the container's networks, including those that it joins when it starts. */
+  /** The names and IDs of the container's networks. For a stopped container, lists the networks it would join. */
   readonly networks: readonly string[]
-  /** Names of the volumes that it mounts. */
+  /** The names of the volumes that the container mounts. */
   readonly volumes: readonly string[]
   /** The mount path of each anonymous volume, by volume name. Omitted if the container has no anonymous volumes. */
   readonly anonymousTargets?: ReadonlyMap<string, string>
@@ -73,7 +73,7 @@ export interface EngineContainer {
   readonly ports: readonly string[]
 }
 
-/** Includes stopped containers. */
+/** Lists all containers on the node, including stopped containers. */
 export async function listNodeContainers(
   engine: Engine,
   signal: AbortSignal,
@@ -103,15 +103,15 @@ export async function listNodeContainers(
         network?.NetworkID ?? '',
       ]),
       volumes: Mounts.flatMap((mount) => (mount.Type === 'volume' && mount.Name !== '' ? [mount.Name] : [])),
-      // A port that is only exposed has no public port.
+      // Skip ports that are exposed but not published.
       ports: Ports.flatMap(({ PublicPort, Type }) => (PublicPort === 0 ? [] : [`${PublicPort}/${Type}`])),
     }
   })
 }
 
 /**
- * @param sizes also measure the volumes, which is slow because Docker scans every file
- * @param containers lets the caller share a request that it has already started
+ * @param includeSizes if true, also measures the volumes. This is slow, because Docker scans every file.
+ * @param containers the node's containers. Pass this to avoid a second request if they are already being listed.
  */
 export async function listNodeVolumes(
   engine: Engine,

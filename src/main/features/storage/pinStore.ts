@@ -55,7 +55,7 @@ export function pinStore(database: DatabaseSync, isAlive?: (pid: number) => bool
       const found = read(connectionId, serviceId)
       if (found !== undefined) write(connectionId, serviceId, found.location, null)
     },
-    /** Returns the pins left behind by Swarmdeck processes that have exited. */
+    /** Returns the temporary constraints that an earlier Swarmdeck process did not remove before it exited. */
     abandoned: (): Array<{ readonly connectionId: string; readonly pin: Pin }> =>
       withStoreErrors('read the pinned services', () =>
         database

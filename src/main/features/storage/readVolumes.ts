@@ -16,7 +16,7 @@ export interface ReadVolumesDeps {
   readonly engine: Engine
   readonly state: ClusterState
   readonly tools: Pick<ActionTools, 'nodeHost'>
-  /** Pass already loaded mounts to avoid listing the services again. */
+  /** If the caller has already read the services' mounts, passing them here saves a request. */
   readonly mounts?: ServiceMounts
 }
 

@@ -17,8 +17,8 @@ import { listVolumeContainers, removeVolume, inspectVolume } from './volumeApi.t
 export type RemoveVolumesAction = ActionOf<'volume.remove'>
 
 /**
- * Errors: `volume.inUse` if a service mounts one of the volumes, because its next task would get an empty volume.
- * Forcing the removal skips this check, but never removes a volume that a running container uses.
+ * Throws `volume.inUse` if a service mounts one of the volumes, because the service's next task would get an
+ * empty volume. `force` skips this check, but never removes a volume that a running container uses.
  */
 export async function removeVolumes(
   engine: Engine,
@@ -57,7 +57,7 @@ export async function removeVolumes(
   }
 }
 
-/** Errors: `volume.inUse`, which names the services. */
+/** Throws `volume.inUse` if a service mounts one of the volumes. The error lists those services. */
 export async function assertNotMounted(
   engine: Engine,
   names: readonly string[],
@@ -95,10 +95,10 @@ export async function previewRemove(
     targets.map(async ({ node, name }) => {
       const reach = await checkReachability(tools, node.id, signal)
       if (reach.kind === 'failed') return { kind: 'unreached', node, name, error: reach.error } as const
-      const there = await (await tools.nodeHost(node.id, signal)).engine(signal)
+      const nodeEngine = await (await tools.nodeHost(node.id, signal)).engine(signal)
       const [volume, holders] = await Promise.all([
-        inspectVolume(there, name, signal),
-        listVolumeContainers(there, name, signal),
+        inspectVolume(nodeEngine, name, signal),
+        listVolumeContainers(nodeEngine, name, signal),
       ])
       return { kind: 'reached', node, name, volume, holders } as const
     }),
@@ -108,11 +108,11 @@ export async function previewRemove(
   const users = [...new Set(names.flatMap((name) => (mounts.get(name) ?? []).map((service) => service.name)))]
   const busy = reached.filter(({ holders }) => holders.some(({ running, task }) => running || !task))
   const stopped = reached.filter((each) => !busy.includes(each)).flatMap(({ holders }) => holders)
-  const there = reached.filter(({ volume }) => volume !== null)
+  const existing = reached.filter(({ volume }) => volume !== null)
   const isShare = ({ volume }: (typeof reached)[number]): boolean =>
     volume !== null && ['nfs', 'cifs'].includes(volumeKind(volume.Driver, volume.Options))
-  const shared = there.filter(isShare)
-  const local = there.filter((each) => !isShare(each) && !busy.includes(each))
+  const shared = existing.filter(isShare)
+  const local = existing.filter((each) => !isShare(each) && !busy.includes(each))
   const subject = names.length === 1 ? (names[0] ?? '') : pluralize(targets.length, 'volume')
   return {
     subject,
@@ -130,9 +130,9 @@ export async function previewRemove(
         : [
             consequence(
               'bad',
-              `${formatList(users, 3)} ${users.length === 1 ? 'mounts' : 'mount'} it.`,
+              `${formatList(users, 3)} ${users.length === 1 ? 'mounts' : 'mount'} the volume.`,
               action.force
-                ? 'The next task will create an empty volume instead.'
+                ? 'The service’s next task will start with a new, empty volume.'
                 : 'The volume will not be removed. Unmount it from the service first.',
             ),
           ]),

@@ -36,7 +36,7 @@ const service = z.object({
   }),
 })
 
-/** Errors: `input.invalid` if a required password is not stored. */
+/** Throws `input.invalid` if the volume needs a password that is not saved. */
 export async function resolveVolume(
   engine: Engine,
   state: ClusterState,
@@ -56,7 +56,7 @@ export async function resolveVolume(
   return { volumeSpec: { ...requested, ...existing }, usage }
 }
 
-/** Returns the driver and options from the first service that specifies any, or null. */
+/** Returns the driver and options from the first service that mounts the volume with options, or null. */
 export function findMountOptions(
   services: readonly unknown[],
   name: string,

@@ -27,7 +27,7 @@ const serviceRecord = z.object({
   }),
 })
 
-/** Includes a password fingerprint, which stays in the main process. */
+/** A service that mounts a volume. `passwordMark` is a hash of the mount's passwords and stays in the main process. */
 export type MountingService = VolumeService & { readonly passwordMark: string }
 /** Services by volume name. A service that mounts a volume twice is listed twice. */
 export type ServiceMounts = ReadonlyMap<string, readonly MountingService[]>

@@ -1,5 +1,5 @@
-// Tests network shares that fail while tasks use them. The findings, alerts, metrics and errors must name
-// the file server.
+// Tests network shares that fail while tasks use them. The health warnings, alerts, metrics and errors must
+// name the file server.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { contract } from '../../../shared/contract/index.ts'
 import type { VolumeInventory } from '../../../shared/model/volume.ts'
@@ -59,7 +59,7 @@ describe.skipIf(!hasVm)('the health of shares in use', { timeout: 1_200_000 }, (
 
   it('reports a share that fills up, and servers that hang and recover', async () => {
     const path = addExport('small', 'no_root_squash')
-    // External volumes, so the service's spec does not show that they are shares.
+    // Create the volumes outside the service, so that its spec does not show that they are network shares.
     const create = (name: string, ...options: string[]) =>
       dockerIn(2, 'volume', 'create', ...options.flatMap((option) => ['-o', option]), name)
     create('small', 'type=nfs', `device=:${path}`, `o=addr=${nfsServer},nfsvers=3,nolock,hard`)
@@ -100,7 +100,7 @@ describe.skipIf(!hasVm)('the health of shares in use', { timeout: 1_200_000 }, (
     inVm('iptables', '-I', 'INPUT', '-p', 'tcp', '--dport', '2049', '-j', 'DROP')
     await expectAlert('shareHung', 'Share not responding')
     expect((await metric('share_up')).sort((a, b) => a - b)).toEqual([0, 1])
-    // Docker's volume list blocks once the client's attribute cache has expired.
+    // Docker's volume list starts to hang only after the NFS client's attribute cache has expired, so retry.
     await eventually(async () => {
       const reading = await readVolumes()
       expect(reading?.volumes.find(({ name }) => name === 'small')?.shareProblem).toContain('2049')

@@ -1,4 +1,5 @@
-// Stores network share profiles. Passwords are encrypted separately and are only ever sent to Docker, as mount options.
+// Stores the settings of saved network shares. Passwords are encrypted and stored separately. They are sent
+// only to Docker, as mount options.
 import { randomUUID } from 'node:crypto'
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
@@ -10,10 +11,11 @@ import { owners, type Secrets } from '../../core/store/secrets.ts'
 export interface ShareProfiles {
   list(): ShareProfile[]
   /**
-   * If the password is omitted, the stored password is kept. If it is empty, the stored password is deleted. A new
-   * profile can copy the password of another profile with `passwordOf`. Errors: `object.name`, `engine.notFound`.
+   * If `password` is omitted, the stored password is kept. If it is empty, the stored password is deleted. To
+   * copy another profile's password to a new profile, pass that profile's ID as `passwordOf`.
+   * Throws `object.name` if the name is taken, and `engine.notFound` if no profile has the given `id`.
    */
-  save(given: {
+  save(input: {
     readonly id?: string | undefined
     readonly name: string
     readonly share: Share

@@ -2,7 +2,10 @@ import { describe, expect, it } from 'vitest'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import { checkShareTarget, type RunScript } from './shareTarget.ts'
 
-/** A fake file server that exports `devices` over NFS 4 or CIFS, and `nfs3` over NFS 3. Fails the test if a mount would hang. */
+/**
+ * A fake file server. It exports the paths in `devices` over NFS 4 or CIFS, and the paths in `nfs3` over NFS 3.
+ * It fails the test if a mount would hang.
+ */
 function server(devices: string[], { nfs3 = [] as string[], writable = true, silentPort = 0 } = {}) {
   const created: string[] = []
   const run: RunScript = async (options, script) => {

@@ -35,9 +35,9 @@ const PORTMAPPER_PORT = 111
 /**
  * Checks that the node can mount the share, and leaves nothing behind on the node. Does nothing if the
  * volume is not a share.
- * @returns true if the share's folder was created
- * @throws AppError `volume.mountFailed`. If a fix is known, `details.fix` holds a `ShareFix`.
- * @throws AppError `image.unresolved` or `timeout`
+ * Returns `created: true` if the share's folder was missing and has been created.
+ * Throws `volume.mountFailed` if the mount fails. If a fix is known, the error's `details.fix` is a `ShareFix`.
+ * Can also throw `image.unresolved` or `timeout`.
  */
 export async function checkShareTarget(
   host: Host,
@@ -107,9 +107,12 @@ export async function findShareFix(run: RunScript, options: Options): Promise<Sh
 export const describeShareFix = (fix: ShareFix): string =>
   fix.kind === 'create-folder'
     ? `the folder “${fix.folder}” does not exist in ${fix.parent}`
-    : 'the server exports this path for NFS version 3 only; version 4 paths start at its root export (fsid=0)'
+    : 'the server exports this path for NFS version 3 only; in version 4, paths are relative to the server’s root export (fsid=0)'
 
-/** Succeeds if the folder is missing and its parent is writable. The parents of NFS 4 exports are read-only. */
+/**
+ * The script succeeds if the folder is missing and can be created. The write test is needed because NFS 4
+ * lets clients mount the folders above an export, but those folders are read-only.
+ */
 const isMissingScript = (folder: string): string =>
   `cd ${mountPoint} && [ ! -e ${shellQuote(`./${folder}`)} ] && p=.swarmdeck-test-$(hostname) && mkdir "$p" && rmdir "$p"`
 

@@ -53,7 +53,7 @@ function watching(state: ClusterState, check: () => NodeShare[]) {
   return Object.assign(context, { rounds })
 }
 
-describe('ShareWatch', () => {
+describe('ShareHealthMonitor', () => {
   it('contacts no node if no service has a volume', async () => {
     const context = watching(swarm(3, []), () => [])
     await context.rounds(2)
@@ -69,7 +69,7 @@ describe('ShareWatch', () => {
     expect(context.checked).toEqual(['n0', 'n0'])
   })
 
-  it('limits each round, and reaches every node in turn', async () => {
+  it('checks a limited number of nodes at a time, and eventually checks every node', async () => {
     const context = watching(swarm(50), () => [share()])
     await context.rounds(1)
     expect(context.checked).toHaveLength(20)
@@ -77,7 +77,7 @@ describe('ShareWatch', () => {
     expect(new Set(context.published.map(({ nodeId }) => nodeId)).size).toBe(50)
   })
 
-  it('follows a share until it is unmounted, even after its task is gone', async () => {
+  it('keeps checking a share until it is unmounted, even after its task is gone', async () => {
     const context = watching(swarm(1), () => [share({ problem: 'no response' })])
     await context.rounds(1)
     context.state = swarm(1, [])

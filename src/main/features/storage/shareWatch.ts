@@ -1,4 +1,5 @@
-// Checks mounted shares in the background, so that a hung or full share is reported while no page is open.
+// Checks mounted network shares in the background, so that a hung or full share is reported even if no
+// Swarmdeck page is open.
 import type { MountedShare } from '../../../shared/model/share.ts'
 import { volumeNames } from '../../../shared/model/service.ts'
 import { pause } from '../../../shared/util/pause.ts'
@@ -31,14 +32,14 @@ const MAX_NODES_PER_ROUND = 20
 const CONCURRENT_CHECKS = 5
 /**
  * After this many consecutive failed checks, a node's last result is discarded. The node is then checked
- * only once every `RETRY_ROUNDS` rounds.
+ * less often: once every `RETRY_ROUNDS` polling intervals.
  */
 const MAX_FAILURES = 5
 const RETRY_ROUNDS = 20
 
 export class ShareWatch {
   readonly #deps: ShareWatchDeps
-  /** By connection id, then by node id. */
+  /** The last result for each node, by connection ID and then by node ID. */
   #records = new Map<string, Map<string, NodeRecord>>()
   #round = 0
 
@@ -46,7 +47,7 @@ export class ShareWatch {
     this.#deps = deps
   }
 
-  /** A round starts only after the previous one has finished. */
+  /** Checks the shares until `signal` aborts. Checks never overlap, because the interval starts after each check. */
   async run(signal: AbortSignal, intervalMs = CHECK_INTERVAL_MS): Promise<void> {
     for (;;) {
       await pause(intervalMs, signal)
@@ -82,7 +83,8 @@ export class ShareWatch {
           const limit = AbortSignal.any([signal, AbortSignal.timeout(SHARE_CHECK_TIMEOUT_MS)])
           records.set(nodeId, { tasks, round, shares: await check(connectionId, nodeId, limit), failures: 0 })
         } catch {
-          // A broken node connection is reported elsewhere, and says nothing about the node's shares.
+          // Failing to reach a node does not mean that its shares are broken, so keep the last result for a while.
+          // The connection failure is reported elsewhere.
           const { shares = [], failures = 0 } = records.get(nodeId) ?? {}
           const retainedShares = failures + 1 < MAX_FAILURES ? shares : []
           records.set(nodeId, { tasks, round, shares: retainedShares, failures: failures + 1 })

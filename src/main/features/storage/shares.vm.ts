@@ -50,7 +50,7 @@ describe.skipIf(!hasVm)('the share test', { timeout: 1_200_000 }, () => {
   }
   const outcomes = ({ lines }: ShareTest) => lines.map(({ outcome }) => outcome)
 
-  it('measures a good export on each node, names the node that a firewall blocks, and leaves nothing', async () => {
+  it('measures a working export on each node, names the node that a firewall blocks, and cleans up', async () => {
     inVm('iptables', '-I', 'INPUT', '-s', nodeAddress(2), '-p', 'tcp', '--dport', '2049', '-j', 'DROP')
     const test = await testShare(validShare, { everyNode: true })
     expect(outcomes(test)).toEqual(['ok', 'silent', 'ok'])

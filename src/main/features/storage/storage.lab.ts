@@ -234,7 +234,7 @@ describe.skipIf(!hasLab)('storage, on the lab', () => {
   })
 
   it('reports why no node can mount a share, and leaves nothing behind', async () => {
-    // Nothing listens on 127.0.0.1:2049, and the lab's kernel has no NFS support.
+    // The mount must fail: nothing listens on 127.0.0.1:2049, and the test swarm's kernel has no NFS support.
     const seen = await testShare('127.0.0.1')
     const last = seen.at(-1)
     expect(last).toMatchObject({ ended: true, leftBehind: [], error: null })

@@ -4,7 +4,7 @@ import { passwordPlaceholder } from '../../../shared/storage/shareOptions.ts'
 import { passwordOption } from '../../../shared/storage/volumeOptions.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 
-/** Errors: `input.invalid` for `options` if the password is masked and none is stored. */
+/** Throws `input.invalid` if the options contain a masked password but the share has no saved password. */
 export function unmaskOptions(
   {
     options,

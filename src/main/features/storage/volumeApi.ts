@@ -11,7 +11,7 @@ import { pause } from '../../../shared/util/pause.ts'
 export interface VolumeSpec {
   readonly name: string
   readonly driver: string
-  /** Contains the unmasked password, if any. */
+  /** The driver options. If the volume is a share with a password, they contain that password in plain text. */
   readonly options: Readonly<Record<string, string>>
   readonly labels: Readonly<Record<string, string>>
 }
@@ -56,7 +56,7 @@ export const isSameVolume = (existing: z.infer<typeof volumeRecord>, spec: Volum
 /**
  * Creates the volume, or returns false if an identical volume exists. It checks for an existing volume
  * first, because Docker reports success even if that volume has different options.
- * Errors: `object.name` if the existing volume has different options.
+ * Throws `object.name` if the existing volume has different options.
  */
 export async function createVolume(engine: Engine, spec: VolumeSpec, signal: AbortSignal): Promise<boolean> {
   const existing = await inspectVolume(engine, spec.name, signal)
@@ -174,7 +174,8 @@ export async function listVolumeContainers(
 }
 
 /**
- * Returns false if the volume was already gone. Errors: `volume.inUse`, which names the containers.
+ * Returns false if the volume was already gone. Throws `volume.inUse` if containers use the volume, and lists
+ * them in the error.
  * @param removeStopped if true, first removes the stopped task containers that use the volume. This
  * deletes their logs.
  */

@@ -15,14 +15,15 @@ export function getVolumeLocation({ driver, options }: DriverConfig): string | n
   const kind = volumeKind(driver, options)
   const address = shareAddress(options)
   if (address === null || !['nfs', 'cifs', 'bind'].includes(kind)) return null
-  // Normalize `NAS:/srv//data/` to `nas:/srv/data`. Only the server name is case-insensitive.
+  // Normalize `NAS:/srv//data` to `nas:/srv/data/`. Only the server name is case-insensitive.
   const [, server = '', path = ''] = /^((?:\/\/)?[^/]*)(.*)$/.exec(address) ?? []
   return `${kind} ${server.toLowerCase()}${`${path}/`.replaceAll(/\/+/g, '/')}`
 }
 
 /**
- * Returns the location of `to` relative to `from`. Volumes that use different names for the same server
- * are reported as `apart`. Detecting that overlap would require mounting both.
+ * Returns `within` if the folder of `to` is inside the folder of `from`, and `around` for the reverse.
+ * Volumes that use different names for the same server are reported as `apart`, because detecting that overlap
+ * would require mounting both.
  */
 export function compareLocations(
   from: DriverConfig,

@@ -59,8 +59,8 @@ const taskAddresses = (raw: unknown): { network: string; address: string }[] =>
 export function tasksHandlers(deps: TasksDeps): Handlers['tasks'] {
   const { clusters, uploads, work } = deps
   /**
-   * Writes the audit entry and registers the transfer as running work.
-   * @returns a function that records the outcome
+   * Adds the transfer to the audit log and to the list of work in progress.
+   * @returns a function to call when the transfer ends, which records the outcome
    */
   const startTransfer = (title: string, entry: AuditSubject, caller: Caller) => {
     const settle = startAuditEntry(deps, entry, caller)
@@ -105,7 +105,7 @@ export function tasksHandlers(deps: TasksDeps): Handlers['tasks'] {
       const container = await findTaskContainer(deps, taskRef.connectionId, taskRef.task, signal)
       let end = (_error: AppError | null): void => {}
       let outcome: AppError | null = new AppError('cancelled', 'Cancelled')
-      // End the transfer at shutdown, so that a stalled client cannot delay it.
+      // End the transfer when Swarmdeck quits, so that a stalled client cannot delay the shutdown.
       const endAtShutdown = (): void => {
         end(shuttingDown())
         end = () => {}

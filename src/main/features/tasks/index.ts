@@ -1,4 +1,4 @@
-// Tasks, their containers and their files.
+// Inspects and replaces tasks, and provides access to the files in their containers.
 import type { Core } from '../../core/core.ts'
 import { Uploads } from './files/uploads.ts'
 import { tasksHandlers } from './handlers.ts'

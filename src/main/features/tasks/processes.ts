@@ -12,7 +12,7 @@ const topResponse = z.object({
   Processes: z.array(z.array(z.string())).nullish(),
 })
 
-/** GET /containers/{id}/top. Errors: `engine.notFound`, `engine.conflict` if the container is not running. */
+/** Throws `engine.notFound` if the container does not exist, and `engine.conflict` if it is not running. */
 export async function listProcesses(
   { engine, id, name }: TaskContainer,
   signal: AbortSignal,
@@ -28,7 +28,7 @@ export async function listProcesses(
   } catch (error) {
     const isRefused = error instanceof AppError && /^engine\.(?:failed|invalid)$/.test(error.code)
     if (!isRefused) throw error
-    // Fall back to the default columns.
+    // The host's `ps` may not support the requested columns, so retry with the default columns.
     return parseTop(await requestTop({}))
   }
 }

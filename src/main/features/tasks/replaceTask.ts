@@ -19,7 +19,7 @@ import { liveTasks, loadServiceContext, specFacts, type ServiceContext } from '.
 
 type ReplaceAction = ActionOf<'task.replace'>
 
-/** Swarm's defaults. */
+/** Swarm uses these values if the service spec does not set them. */
 const DEFAULT_RESTART_DELAY_NS = 5e9
 const DEFAULT_STOP_GRACE_NS = 10e9
 
@@ -41,7 +41,10 @@ interface ReplacementPlan {
   readonly maxAttempts: number
 }
 
-/** Errors: `engine.notFound`, `engine.conflict` if the task is not running or Swarm would not replace it. */
+/**
+ * Throws `engine.notFound` if the task does not exist. Throws `engine.conflict` if the task is not running or
+ * if Swarm would not replace it.
+ */
 function planReplacement({ service, raw, tasks, nodes }: ServiceContext, reference: string): ReplacementPlan {
   const matches = tasks.filter(({ id, name }) => id === reference || name === reference)
   const task = matches.find(({ phase }) => phase === 'running') ?? matches[0]
@@ -59,8 +62,8 @@ function planReplacement({ service, raw, tasks, nodes }: ServiceContext, referen
     task: { ...task, nodeId, containerId },
     node: nodes.get(nodeId)?.hostname ?? nodeId,
     container: containerId.slice(0, 12),
-    // With the `on-failure` restart policy, a graceful stop could exit with code 0. Swarm would then not
-    // replace the task.
+    // With the `on-failure` restart policy, kill the container. After a graceful stop it could exit with
+    // code 0, and Swarm would not replace the task.
     grace:
       service.restart === 'any'
         ? Math.ceil((container?.StopGracePeriod ?? DEFAULT_STOP_GRACE_NS) / 1e9)

@@ -25,11 +25,14 @@ export interface TaskContainer {
   readonly engine: Engine
 }
 
-/** GET /tasks/{id}. Errors: `engine.notFound`. */
+/** Throws `engine.notFound` if the task does not exist. */
 export const inspectTask = (engine: Engine, id: string, signal: AbortSignal): Promise<unknown> =>
   requestJson(engine, { path: `/tasks/${encodeURIComponent(id)}`, about: 'such task' }, signal)
 
-/** Errors: `engine.notFound`, `engine.conflict` if the task has no container, or the node's connection error. */
+/**
+ * Throws `engine.notFound` if the task does not exist, and `engine.conflict` if it has no container. Errors
+ * from connecting to the node are passed on.
+ */
 export async function findTaskContainer(
   { clusters, nodeLinks }: TaskContainerDeps,
   connectionId: string,
@@ -37,7 +40,7 @@ export async function findTaskContainer(
   signal: AbortSignal,
 ): Promise<TaskContainer & { readonly serviceId: string }> {
   const state = await clusters.get(connectionId).feed.synced(signal)
-  // The cluster state contains only current tasks.
+  // The cluster state contains only current tasks, so request an older task from the manager.
   const task =
     state.tasks.get(taskId) ??
     normalizeTask(await inspectTask(await clusters.engine(connectionId, signal), taskId, signal), {
@@ -67,7 +70,10 @@ const exitedContainer = z.object({
   }),
 })
 
-/** Reads a container's exit details from its node. Errors: see `findTaskContainer`, plus `engine.failed`. */
+/**
+ * Reads a container's exit details from its node. Throws the same errors as `findTaskContainer`, and
+ * `engine.failed` if Docker's response is invalid.
+ */
 export async function readContainerExit(...args: Parameters<typeof findTaskContainer>): Promise<{
   readonly serviceId: string
   readonly outOfMemory: boolean

@@ -1,4 +1,4 @@
-// Shells in containers and on nodes.
+// Provides interactive terminals in containers and on nodes.
 import { terminalResources, terminalRole } from '../../../shared/contract/terminals.ts'
 import type { Core } from '../../core/core.ts'
 import { terminalsHandlers } from './handlers.ts'

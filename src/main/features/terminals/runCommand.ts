@@ -1,4 +1,5 @@
-// Runs a command in a container without a TTY. The command is never retried, and its exit is confirmed with Docker.
+// Runs a command in a container without a TTY. The command is never retried. Docker is asked to confirm that
+// the command has exited, because a lost connection also ends the output.
 import { randomBytes } from 'node:crypto'
 import type { Duplex } from 'node:stream'
 import { z } from 'zod'
@@ -51,7 +52,10 @@ interface StartedCommand extends CommandOptions {
 const argumentsOf = (command: ExecAction['command']): readonly string[] =>
   typeof command === 'string' ? ['sh', '-c', 'sh -c "$1"; exit $?', 'sh', command] : command
 
-/** Throws only if the command was not started. Errors: `engine.notFound`, `engine.conflict`, `terminal.tooMany`, `ssh.*`. */
+/**
+ * Throws only if the command could not be started, for example with `engine.notFound`, `engine.conflict`,
+ * `terminal.tooMany` or an `ssh.*` error. Later failures are reported in the result.
+ */
 export async function runCommand(options: CommandOptions, signal: AbortSignal): Promise<CommandEnd> {
   const { getHost, container, command, user, workdir, timeoutMs } = options
   const setupSignal = AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)])
@@ -151,7 +155,7 @@ async function pollExitCode(engine: Engine, execId: string): Promise<number | nu
   return exec.Running ? null : exec.ExitCode
 }
 
-/** Inspects the exec, reconnecting if needed. If its container was removed, reports the exec as not running. */
+/** Reads the command's state, reconnecting if needed. If the container was removed, the command counts as ended. */
 async function inspect({ getHost, execId }: StartedCommand, signal: AbortSignal) {
   const engine = await (await getHost(signal)).engine(signal)
   return inspectExec(engine, execId, signal).catch((error: unknown) => {

@@ -11,9 +11,9 @@ const SCROLLBACK_LINES = 5000
  */
 const MAX_PENDING_CHARS = 512 * 1024
 
-/** Several chunks can be in flight. Small chunks keep typing responsive during heavy output. */
+/** Output is sent in small chunks, so that typing stays responsive while a program prints a lot of text. */
 const CHUNK_CHARS = 16 * 1024
-/** Serializing the screen is expensive, so snapshots for slow readers are throttled. */
+/** The minimum delay between snapshots for a client that falls behind, because serializing is expensive. */
 const SNAPSHOT_INTERVAL_MS = 250
 
 export type ScreenItem =
@@ -75,7 +75,8 @@ export class Screen {
       for (let isFirst = true; !signal.aborted; isFirst = false) {
         if (reader.needsScreen) {
           if (!isFirst) await pause(SNAPSHOT_INTERVAL_MS, signal)
-          // Later writes are processed after the snapshot, so they are sent as output.
+          // Reset the buffer before taking the snapshot. Text written from now on is not in the snapshot, so it
+          // must be sent as regular output.
           reader.needsScreen = false
           reader.waiting = ''
           yield await this.#snapshot()
@@ -99,7 +100,10 @@ export class Screen {
     this.#terminal.dispose()
   }
 
-  /** Serializes the screen inside the write callback, because xterm processes the next chunk as soon as that returns. */
+  /**
+   * Serializes the screen inside xterm's write callback. Once the callback returns, xterm processes the next
+   * chunk, and the client would see that chunk twice.
+   */
   #snapshot(): Promise<ScreenItem> {
     return new Promise((resolve) => {
       this.#terminal.write('', () =>

@@ -14,7 +14,7 @@ import { pause } from '../../../shared/util/pause.ts'
 
 /** The remote stream is paused when more UTF-16 code units than this are waiting to be rendered. */
 const MAX_UNRENDERED_CHARS = 256 * 1024
-/** The amount of output to capture for explaining a failed start. */
+/** If the shell fails to start, about this much of its output is used for the error message. */
 const MAX_STARTUP_OUTPUT_CHARS = 2000
 const SCRIPT_TIMEOUT_MS = 5_000
 /** Delays between attempts to terminate an orphaned shell on an unreachable node. */
@@ -49,7 +49,7 @@ export class Session {
   readonly #events: SessionEvents
   readonly #closed = new AbortController()
   #run: Run | null = null
-  /** The token that the current shell must return in its handshake. */
+  /** A random token. The shell prints it at startup, so that other output cannot be mistaken for the handshake. */
   #mark = ''
   /** True if the image has no shell, in which case the requested program is started directly. */
   #hasNoShell = false
@@ -86,11 +86,11 @@ export class Session {
     let output = ''
     try {
       const { size } = this.#screen
-      const words = this.#hasNoShell || /\s/.test(shell) ? parseCommandLine(shell) : []
+      const args = this.#hasNoShell || /\s/.test(shell) ? parseCommandLine(shell) : []
       const pty =
-        backend.startProgram === undefined || words.length === 0
+        backend.startProgram === undefined || args.length === 0
           ? await backend.start(this.#mark, shell, size, run.stop.signal)
-          : await backend.startProgram(words, size, run.stop.signal)
+          : await backend.startProgram(args, size, run.stop.signal)
       if (run.stop.signal.aborted) return pty.close()
       run.pty = pty
       pty.stream.on('silent', (isSilent: boolean) => this.#setUnresponsive(run, isSilent))
@@ -107,7 +107,7 @@ export class Session {
       this.#events.ended(null)
     } catch (thrown) {
       if (this.#run !== run || run.stop.signal.aborted) return
-      // Input meant for this shell must not run in a later one.
+      // Discard buffered input, so that it does not run in the next shell.
       this.#pendingInput = ''
       const error = withDisconnectHint(toAppError(thrown, this.#name), run)
       this.#hasNoShell ||= error.code === 'terminal.noShell'
@@ -136,7 +136,7 @@ export class Session {
     if (pty && shell && this.state.state === 'running') await pty.resize(size, shell).catch(() => {})
   }
 
-  /** The foreground program, or null if there is none or it is unknown. */
+  /** Returns the name of the foreground program, or null if the shell is at its prompt or the check fails. */
   async program(): Promise<string | null> {
     if (this.state.state !== 'running' || !this.#run?.shell) return null
     return this.#run.backend
@@ -144,7 +144,7 @@ export class Session {
       .catch(() => null)
   }
 
-  /** Terminates the shell but keeps its output. Resolves once the signal is sent or sending fails. */
+  /** Terminates the shell but keeps its output. Resolves after the attempt to send SIGHUP, even if that fails. */
   async hangUp(): Promise<void> {
     const run = this.#run
     if (run === null || (this.state.state !== 'running' && this.state.state !== 'starting')) return
@@ -185,7 +185,10 @@ export class Session {
     pty?.close()
   }
 
-  /** @param onlyIdle if true, postpones the cleanup while the shell has running jobs */
+  /**
+   * Keeps trying to terminate a shell that was left running after a lost connection.
+   * @param onlyIdle if true, waits until the shell has no running jobs
+   */
   async #cleanUpOrphan(backend: TerminalBackend, shell: ShellInfo, onlyIdle: boolean): Promise<void> {
     let isBusy = false
     for (let tries = 0; tries < CLEANUP_DELAYS_MS.length || isBusy; tries += 1) {
@@ -259,15 +262,15 @@ function withDisconnectHint(error: AppError, { shell, backend }: Run): AppError 
   return new AppError('link.lost', error.message, { hint, cause: error })
 }
 
-/** Builds an error from the output that arrived instead of a handshake. */
+/** Builds the error for a shell that exited during startup, based on the output that it printed. */
 function toStartError(name: string, output: string): AppError {
-  const words = output.replace(/\s+/g, ' ').trim()
+  const message = output.replace(/\s+/g, ' ').trim()
   if (
-    /no such file|not found|executable file/i.test(words) &&
-    !/no matching entries|There is no/i.test(words)
+    /no such file|not found|executable file/i.test(message) &&
+    !/no matching entries|There is no/i.test(message)
   )
     return new AppError('terminal.noShell', `The image of ${name} has no shell.`, {
-      details: { said: words },
+      details: { said: message },
     })
-  return new AppError('engine.invalid', `Could not start a shell in ${name}. ${words}`.trim())
+  return new AppError('engine.invalid', `Could not start a shell in ${name}. ${message}`.trim())
 }

@@ -1,24 +1,28 @@
 // Scripts that start, inspect and stop a terminal's shell. They use only POSIX sh, so they work in minimal containers.
-// The start script passes through the user's login shell, so it must be one line without single quotes or `!`.
+// The user's login shell parses the start script first. To work in any login shell, the script must be a single
+// line without single quotes or `!`.
 import type { TerminalSize } from '../../../shared/model/terminal.ts'
 import { SHELL_HANDSHAKE_OSC } from '../../../shared/text/shellHandshake.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 
-/** The details that a shell reports in its handshake. */
+/** The details that a shell reports at startup, in a hidden escape sequence called the handshake. */
 export interface ShellInfo {
   readonly pid: string
-  /** The process start time, which guards against PID reuse. */
+  /** The process start time. It distinguishes the shell from a later process that reuses its PID. */
   readonly since: string
   readonly shell: string
   readonly user: string
   /** The terminal's device, as in `/dev/pts/0`. */
   readonly device: string
   readonly shells: readonly string[]
-  /** The exec ID of a program that was started directly and sent no handshake. */
+  /** The Docker exec ID. Set only for a program that was started without a shell and so reports no PID. */
   readonly exec?: string
 }
 
-/** Arguments: the handshake token, the shell (`login` for the login shell, empty to detect one), rows, columns. */
+/**
+ * Takes four arguments: the handshake token, the shell, and the numbers of rows and columns. The shell can be
+ * `login` for the user's login shell, or empty to pick the best available shell.
+ */
 const START_SCRIPT = [
   'm=$1; w=$2',
   // A TTY opened by the ssh command has no size or modes set.
@@ -49,7 +53,10 @@ export function parseHandshake(text: string, mark: string): ShellInfo | null {
   return { pid, since, shell, user, device, shells: shells.split(' ').filter(Boolean) }
 }
 
-/** Exits if the shell is gone. Otherwise loads the fields of /proc/PID/stat into $1 (the state) and onward. */
+/**
+ * A script fragment that exits if the shell is no longer running. Otherwise, it loads the fields of
+ * /proc/PID/stat into the positional parameters, starting with the process state in $1.
+ */
 const requireShell = ({ pid, since }: ShellInfo): string =>
   `t=; read -r t 2>/dev/null </proc/${pid}/stat; set -- \${t##*) }; [ "\${20}" = "${since}" ] || exit 0`
 
@@ -74,22 +81,24 @@ export const hangUpScript = (info: ShellInfo): string =>
  * process that has `mark` in its environment. It also targets any process whose parent or session leader
  * is a target.
  * Prints `stopped`, `survived` or `none` (no process found).
- * @param onNode set this if the script runs on the node. It has the command's host PID and its expected
- * container.
+ * @param onNode set this if the script runs on the node instead of in the container. `pid` is the command's
+ * PID on the node. `container` is used to verify that the PID has not been reused.
  */
 export const stopCommandScript = (
   mark: string,
   onNode?: { readonly pid: number; readonly container: string },
 ): string =>
   [
-    // The shell's `read` skips NUL bytes, so this needs no grep.
+    // `has FILE TEXT` replaces grep, which the image may lack. It can search /proc files, because `read` skips
+    // NUL bytes.
     'has() (while IFS= read -r l || [ -n "$l" ]; do case $l in *"$2"*) exit 0;; esac; l=; done <"$1"; exit 1)',
     'own=" "',
     onNode === undefined
       ? `for d in /proc/[0-9]*; do has $d/environ ${mark} && own="$own\${d#/proc/} "; done`
       : `d=/proc/${onNode.pid}; { has $d/environ ${mark} || has $d/cgroup ${shellQuote(onNode.container)}; } && own=" ${onNode.pid} "`,
     '[ "$own" != " " ] || { echo none; exit; }',
-    // Scan three times, because a child can be listed before its parent. $1 to $4 are state, parent, group and session.
+    // Scan three times, because a child process can be listed before its parent. $1 is the process state, $2 is
+    // the parent's PID and $4 is the session ID.
     'scan() { for pass in 1 2 3; do alive=; for f in /proc/[0-9]*/stat; do',
     '  t=; read -r t <$f || continue; p=${t%% *}; set -- ${t##*) }',
     '  case $own in *" $p "*) ;; *" $2 "*|*" $4 "*) own="$own$p ";; *) continue;; esac',

@@ -23,9 +23,12 @@ export interface Pty {
    */
   readonly stream: Duplex
   resize(size: TerminalSize, shell: ShellInfo): Promise<void>
-  /** The exit code, or null if it is unknown or a signal stopped the shell. Rejects with `link.lost` on a disconnect. */
+  /**
+   * Resolves with the exit code, or with null if the code is unknown or a signal stopped the shell. Rejects with
+   * `link.lost` if the connection drops.
+   */
   readonly ended: Promise<number | null>
-  /** Set for a program that was started directly and sends no handshake. */
+  /** Set only for a program that was started without a shell, because it cannot report these details itself. */
   readonly facts?: ShellInfo
   /** Closes the local end. The remote process may keep running. */
   close(): void
@@ -33,7 +36,7 @@ export interface Pty {
 
 export interface TerminalBackend {
   /**
-   * @param mark a token that the shell returns in its handshake
+   * @param handshakeToken a random token that the shell prints at startup, along with its PID
    * @param shell if empty, the best available shell is used
    */
   start(mark: string, shell: string, size: TerminalSize, signal: AbortSignal): Promise<Pty>
@@ -95,7 +98,7 @@ export function createContainerBackend(
       const resize = async ({ cols, rows }: TerminalSize): Promise<void> => {
         await exec.resize({ w: cols, h: rows })
       }
-      // The start script also sets the size if stty is available.
+      // Ignore a failed resize, because the start script also sets the size if stty is available.
       await resize(size).catch(() => {})
       const { id } = exec
       return { id, stream, resize, ended: waitForExit(stream, engine, id), close: () => stream.destroy() }
@@ -103,7 +106,7 @@ export function createContainerBackend(
       throw toAppError(error, name)
     }
   }
-  /** The container may have no shell, so the signal is sent from the node. */
+  /** Sends SIGHUP from the node, because the container may have no shell in which to run `kill`. */
   const hangUpFromNode = async (exec: string, signal: AbortSignal): Promise<void> => {
     const host = await getHost(signal)
     const execState = await inspectExec(await host.engine(signal), exec, signal)
@@ -132,7 +135,10 @@ export function createContainerBackend(
 const RESIZE_TIMEOUT_MS = 10_000
 const INSPECT_TIMEOUT_MS = 5_000
 
-/** A lost connection looks like a shell exit, so this checks with Docker: GET /exec/ID/json. */
+/**
+ * The stream ends both when the shell exits and when the connection is lost. This function inspects the exec
+ * instance to find out which happened.
+ */
 async function waitForExit(stream: Duplex, engine: Engine, id: string): Promise<number | null> {
   await new Promise<void>((resolve) => {
     for (const event of ['end', 'close', 'error']) stream.once(event, () => resolve())
@@ -148,7 +154,7 @@ async function waitForExit(stream: Duplex, engine: Engine, id: string): Promise<
     )
     if (!isRunning) return code
   } catch (error) {
-    // Docker removes an exec along with its container.
+    // The exec instance no longer exists if its container was removed, so the exit code is unknown.
     if (error instanceof AppError && error.code === 'engine.notFound') return null
     throw lost(error)
   }
@@ -158,7 +164,7 @@ async function waitForExit(stream: Duplex, engine: Engine, id: string): Promise<
 const execRecord = z.object({
   Running: z.boolean().catch(false),
   ExitCode: z.number().nullable().catch(null),
-  /** In the node's PID namespace. */
+  /** The PID as seen from the node, not from inside the container. */
   Pid: z.number().int().catch(0),
 })
 
@@ -189,7 +195,10 @@ export function createNodeBackend(getHost: HostProvider): TerminalBackend {
     start: async (mark, _shell, size, signal) => {
       const host = await getHost(signal)
       if (host.terminal === undefined)
-        throw new AppError('host.noShell', `Commands cannot be run over ${host.address}.`)
+        throw new AppError(
+          'host.noShell',
+          `The connection to ${host.address} does not support shell commands.`,
+        )
       const args = getStartArgs(mark, 'login', size)
       const { stream, setSize, ended, close } = await host.terminal(args, size, signal)
       const resize: Pty['resize'] = async (next, shell) => {

@@ -68,7 +68,10 @@ export class Terminals {
     return this.#open.watch(toTerminal, signal)
   }
 
-  /** Errors: `connection.readOnly`, `engine.notFound`, connection errors. */
+  /**
+   * Throws `connection.readOnly` if the connection is read-only, `engine.notFound` if the task or node does not
+   * exist, and `engine.conflict` if the task is not running. Connection errors are passed on.
+   */
   async open(
     options: TerminalOptions,
     size: TerminalSize,
@@ -76,7 +79,7 @@ export class Terminals {
     signal: AbortSignal,
   ): Promise<Terminal> {
     this.#open.assertWritable(options.connectionId)
-    // Imported on first use to keep xterm out of startup.
+    // Imported on first use, so that loading xterm does not slow down Swarmdeck's startup.
     const { Session } = await import('./session.ts')
     const resolved = await this.#find(options, null, signal)
     const id = randomUUID()
@@ -182,7 +185,7 @@ export class Terminals {
   ): Promise<ResolvedTarget> {
     const deadline = AbortSignal.any([signal, AbortSignal.timeout(RESOLVE_TIMEOUT_MS)])
     const { feed } = this.#deps.clusters.get(options.connectionId)
-    // A task that has just started may not be in the cluster state yet.
+    // Retry briefly, because a task that has just started may not be in the cluster state yet.
     for (let waited = 0; ; waited += RETRY_INTERVAL_MS) {
       const state = await feed.synced(deadline)
       try {

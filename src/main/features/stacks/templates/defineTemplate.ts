@@ -1,5 +1,5 @@
-// The format of built-in templates: a single-host Compose file, its requirements and its form fields.
-// Placement and routing are added by `fillTemplate`.
+// Defines the format of built-in templates. A template consists of a single-host Compose file, the app's
+// requirements and the form fields. `fillTemplate` adds placement constraints and Traefik labels later.
 import type { z } from 'zod'
 import { templateField, type FirstVisit, type TemplateField } from '../../../../shared/model/template.ts'
 import { DIGEST_ALIASES } from './digestAliases.ts'
@@ -24,7 +24,10 @@ export interface TemplateDefinition {
     'Files' | 'Websites' | 'Media' | 'Passwords' | 'Office' | 'Development' | 'Monitoring' | 'Network'
   readonly memory: string
   readonly storage?: string
-  /** The web service and its container port. `published` is the suggested published port (default: `port`). */
+  /**
+   * The service that serves the app's website, and its container port. The form suggests `published` as the
+   * published port, or `port` if `published` is not set.
+   */
   readonly site?: {
     readonly service: string
     readonly port: number
@@ -37,12 +40,15 @@ export interface TemplateDefinition {
   readonly isHidden?: boolean
   readonly firstVisit: FirstVisit
   /**
-   * A warning that replaces the `firstVisit` note if anyone can access the app. A form value or an old
-   * template version can cause this.
+   * Some form values and old template versions leave the app open to anyone. If `applies` returns true for a
+   * deployed stack, `note` is shown as a warning instead of the `firstVisit` instructions.
    */
   readonly openIf?: { readonly applies: (origin: Origin) => boolean; readonly note: string }
   readonly asks?: ReadonlyArray<z.input<typeof templateField>>
-  /** Generators by variable or secret name; see `generateValue`. The default is a 32-character password. */
+  /**
+   * Maps a variable or secret name to the generator for its value, such as `base64:64` (see `generateValue`).
+   * The default is a 32-character password.
+   */
   readonly generated?: Readonly<Record<string, string>>
   /**
    * The Compose file. It can use form fields and generated values as `$NAME`, and the site's address as

@@ -95,7 +95,7 @@ export function parseDokployTemplate(folder: DokployFolder, catalog: string): Te
   const fields = [
     ...others.map((name) => domainField(name)),
     ...Object.entries(variables).flatMap(([name, text]) => fieldOf(name, text) ?? []),
-    // Variables that the template leaves empty but the Compose file requires.
+    // Add a field for each variable that the template leaves empty but the Compose file requires.
     ...env
       .filter(
         ([name, text]) =>
@@ -138,7 +138,8 @@ export function parseDokployTemplate(folder: DokployFolder, catalog: string): Te
         const presetValue = usesDomain(text)
           ? text.replaceAll('${domain}', () => hostOf(name))
           : (previousValues[name] ?? (answers.values[name] || undefined))
-        // A variable that is just `${password}` gets a new value, even if another variable is named `password`.
+        // If the whole value is a generator such as `${password}`, generate a new value. This applies even if
+        // the template also has a variable named `password`.
         const helper = /^\$\{([^}]+)\}$/.exec(text)?.[1] ?? ''
         const next =
           presetValue === undefined
@@ -171,7 +172,8 @@ export function parseDokployTemplate(folder: DokployFolder, catalog: string): Te
           const variable = name === 'domain' ? undefined : values.get(name)
           return variable ?? generateValue(name, context) ?? envSoFar?.get(name) ?? match
         })
-        // Some templates append the container port to the domain, but `host` already includes the published port.
+        // Some templates append the container port to the domain. Without a domain, `host` already ends with
+        // the published port, so remove the second port.
         const [before = '', ...after] = domain === '' ? next.split(host) : [next]
         return [before, ...after.map((each) => each.replace(/^:\d+/, ''))].join(host)
       }
@@ -179,7 +181,8 @@ export function parseDokployTemplate(folder: DokployFolder, catalog: string): Te
       for (const [name, text] of env.filter(([each]) => /^[A-Za-z_]\w*$/.test(each)))
         environment.set(
           name,
-          // Constants always come from the current template version, never from the last deploy.
+          // Only values that contain `${…}` are reused from the last deploy. Fixed values come from the template,
+          // so that a template update can change them.
           (text === '' ? answers.values[name] : undefined) ??
             (text.includes('${') ? previousValues[name] : undefined) ??
             interpolate(withDefaults(text), environment),
@@ -204,7 +207,7 @@ export function parseDokployTemplate(folder: DokployFolder, catalog: string): Te
       const domainOf = (text: string): string => {
         const hostname = interpolate(text)
         if (hostname.endsWith(domain) || Object.values(answers.values).includes(hostname)) return hostname
-        // The template uses a placeholder domain, such as app.yourdomain.com.
+        // The template uses a placeholder such as app.yourdomain.com, so substitute the user's domain.
         return text === first?.host ? domain : `${hostname.split('.')[0]}.${domain}`
       }
       const resolvedVariables = Object.fromEntries(
@@ -254,7 +257,7 @@ const toLabel = (text: string): string => {
 const domainField = (name: string): TemplateField => ({
   name,
   label: toLabel(name),
-  description: `If empty, uses the subdomain ${toSubdomain(name)} of the domain above.`,
+  description: `Leave empty to use the subdomain “${toSubdomain(name)}” of the domain above.`,
   of: 'domain',
   value: '',
   choices: [],

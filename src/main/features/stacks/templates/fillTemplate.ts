@@ -1,5 +1,5 @@
-// Turns a template and form values into stack files. Services with volumes are pinned to the chosen node.
-// The website is exposed on a domain or a port.
+// Turns a template and form values into stack files. Services with volumes get a placement constraint for
+// the chosen node. The app's website is exposed on a domain or a published port.
 import { isMap, isScalar, isSeq, parseDocument, Scalar, type Document } from 'yaml'
 import { noAddress, routeLabels, type Proxy } from '../../../core/proxy/proxy.ts'
 import { routerLabelPrefix } from '../../../../shared/apps/appAddress.ts'
@@ -13,9 +13,9 @@ import { digestOf, type Site, type Template } from './template.ts'
 
 export interface TemplateTarget {
   readonly nodes: readonly SwarmNode[]
-  /** Services of other stacks, whose ports are taken. */
+  /** The services outside this stack. The template must avoid the ports that they publish. */
   readonly services: readonly Pick<Service, 'ports'>[]
-  /** Null if the swarm has no Traefik. */
+  /** Null if the swarm has no Traefik, or if no domain was entered. */
   readonly proxy: Proxy | null
 }
 
@@ -26,7 +26,10 @@ interface FillOptions {
   readonly previousValues: Readonly<Record<string, string>>
 }
 
-/** Errors: `input.invalid` for `node`, `domain` or `port`, or any error from `template.render`. */
+/**
+ * Throws `input.invalid` if a required node or port is missing, or if a domain is set but the swarm has no
+ * Traefik. Errors from `template.render` are passed on.
+ */
 export async function fillTemplate(
   template: Template,
   { stack, answers, previousValues }: FillOptions,
@@ -116,7 +119,10 @@ function withSites(
 const routerName = (stack: string, { service }: Site, index: number): string =>
   `${stack}-${service}${index === 0 ? '' : `-${index + 1}`}`.toLowerCase().replaceAll(/[^a-z0-9-]+/g, '-')
 
-/** @param hasMultipleRouters if true, each router must name its Traefik service to select a port */
+/**
+ * Adds the site's Traefik labels and attaches its service to Traefik's network. If a service has multiple
+ * routers, each router must name its Traefik service, or Traefik cannot tell which port to use.
+ */
 function addRoute(
   document: Document,
   { service, port, path, domain }: Site,

@@ -8,7 +8,7 @@ const JWT_EXPIRY_SECONDS = Date.UTC(2030, 0, 1) / 1000
 export interface GeneratorContext {
   readonly domain: string
   readonly freePort: (from: number) => number
-  /** Other values of the template, for `jwt:SECRET:PAYLOAD`. */
+  /** Looks up the template variables that a helper refers to, such as SECRET in `jwt:SECRET:PAYLOAD`. */
   readonly values: { get(name: string): string | undefined }
 }
 
@@ -30,7 +30,7 @@ export function generateValue(helper: string, { domain, freePort, values }: Gene
       return randomBytes(length(32)).toString('base64')
     case 'hash':
       return randomBytes(length(8)).toString('hex').slice(0, length(8))
-    // A Swarmdeck extension: `htpasswd:USER:PASSWORD`, which takes two variable names.
+    // Dokploy does not have this helper. In `htpasswd:USER:PASSWORD`, both arguments are variable names.
     case 'htpasswd':
       return `${values.get(first) ?? first}:${hashSync(values.get(second) ?? second, 5)}\n`
     case 'uuid':
@@ -57,7 +57,7 @@ export function generateValue(helper: string, { domain, freePort, values }: Gene
   }
 }
 
-/** @param payload a JSON object; anything else counts as empty */
+/** @param payload the claims as JSON. It is ignored if it is not a valid JSON object. */
 function signJwt(secret: string, payload: string): string {
   const part = (value: object): string => Buffer.from(JSON.stringify(value)).toString('base64url')
   const fallback = { iss: 'dokploy', iat: Math.floor(Date.now() / 1000), exp: JWT_EXPIRY_SECONDS }

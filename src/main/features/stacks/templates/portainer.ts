@@ -13,7 +13,7 @@ const variable = z.object({
   label: z.string().optional(),
   description: z.string().default(''),
   default: text.default(''),
-  /** A preset variable is not shown in the form, and uses `default`. */
+  /** If true, the form has no field for this variable, and its value is `default`. */
   preset: z.boolean().default(false),
   select: z.array(z.object({ text, value: text, default: z.boolean().default(false) })).nullish(),
 })
@@ -56,7 +56,8 @@ export function parsePortainerCatalog(
 
 function parsePortainerTemplate(input: unknown, id: string, catalog: string, read: ReadStack): Template {
   const { type, title, description, categories, env } = entrySchema.parse(input)
-  if (![1, 2, 3].includes(type)) throw new Error(`Its type ${type} is neither a container nor a stack.`)
+  if (![1, 2, 3].includes(type))
+    throw new Error(`The template has type ${type}, which is neither a container nor a stack.`)
   const variables = env ?? []
   const entry = {
     catalogue: catalog,
@@ -106,7 +107,9 @@ function parsePortainerTemplate(input: unknown, id: string, catalog: string, rea
   }
   const { repository } = stackSchema.parse(input)
   if (isLocalRepository(repository.url) && !isLocalRepository(catalog))
-    throw new Error('Its files are in a local folder, which a remote catalog is not allowed to read.')
+    throw new Error(
+      'The template’s files are in a local folder, which a remote catalog is not allowed to read.',
+    )
   return {
     entry: { ...entry, place: 'any', creates: null },
     digest,

@@ -25,15 +25,15 @@ export interface RenderedTemplate {
 
 export interface RenderOptions {
   readonly answers: TemplateAnswers
-  /** Values from the stack's last deploy, which are reused instead of generated. */
+  /** Variables from the stack's last deploy. They are reused so that an update generates no new passwords. */
   readonly previousValues: Readonly<Record<string, string>>
-  /** A node's address, for links to published ports. */
+  /** The address of a node. It is used in the app's URL if the app has no domain. */
   readonly address: string
-  /** Returns the next port that no service publishes. */
+  /** Reserves and returns the first port, starting at `from`, that no service publishes. */
   readonly freePort: (from: number) => number
 }
 
-/** The template details that are stored with a stack. */
+/** Records the template and the form values that a stack was created from. */
 export type Origin = NonNullable<StackSource['template']>
 
 export interface Template {
@@ -46,7 +46,7 @@ export interface Template {
   readonly firstVisitOf?: (origin: Origin) => FirstVisit
   /** The service and container port of the app's web interface. */
   readonly site?: Pick<Site, 'service' | 'port'> | undefined
-  /** Errors: `git.*` or `input.invalid` if the template's repository cannot be read. */
+  /** Throws a `git.*` error or `input.invalid` if the template's repository cannot be read. */
   readonly render: (
     options: RenderOptions,
     signal: AbortSignal,

@@ -19,16 +19,16 @@ interface TemplateLibraryDeps {
 }
 
 export interface TemplateLibrary {
-  /** Errors: `engine.notFound`. */
+  /** Throws `engine.notFound` if the template does not exist. */
   readonly find: (reference: { readonly catalogue: string; readonly id: string }) => Promise<Template>
-  /** @param domain if empty, skips the search for Traefik */
+  /** Reads the cluster details that `fillTemplate` needs. Searches for Traefik only if `domain` is not empty. */
   readonly readTarget: (
     connectionId: string,
     stack: string,
     domain: string,
     signal: AbortSignal,
   ) => Promise<TemplateTarget>
-  /** Null if the stack was not created from a template. */
+  /** Returns the app's first-login instructions, or null if the stack was not created from a template. */
   readonly firstVisit: (
     connectionId: string,
     stack: string,
@@ -36,7 +36,7 @@ export interface TemplateLibrary {
   ) => Promise<StackFirstVisit | null>
 }
 
-/** Imported on first use, because each template parses its compose file when it loads. */
+/** Imports the templates on first use, because each template parses its Compose file when it is imported. */
 export const loadBuiltInTemplates = async (): Promise<readonly Template[]> =>
   (await import('./builtIn/index.ts')).builtInTemplates
 

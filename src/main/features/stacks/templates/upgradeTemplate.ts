@@ -9,7 +9,10 @@ import { mergeFiles } from '../files/fetchNewestFiles.ts'
 import { fillTemplate, type TemplateTarget } from './fillTemplate.ts'
 import { digestOf, type Origin, type Template } from './template.ts'
 
-/** True if the template has changed and its version is not lower, so that a downgrade is never offered. */
+/**
+ * Whether the template has changed since the stack was deployed. Returns false if the template has a lower
+ * app version, so that a downgrade is never offered.
+ */
 export const isNewer = ({ entry, digest }: Template, created: Origin): boolean =>
   digest !== created.digest && byName(entry.version, created.version) >= 0
 
@@ -17,7 +20,6 @@ export const isNewer = ({ entry, digest }: Template, created: Origin): boolean =
  * Upgrades the stack's files and keeps its passwords and variables. The user's edits to the Compose file
  * are merged, and the template wins any conflict. Other edited files stay unchanged. Throws the same
  * errors as `fillTemplate`.
- * @param deployedSource the source of the last deploy
  */
 export async function upgradeTemplate(
   template: Template,

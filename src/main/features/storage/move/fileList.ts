@@ -45,7 +45,8 @@ export function parseFileList(output: string): FileList {
   const files = new Map<string, FileEntry>()
   const firstPaths = new Map<string, string>()
   for (const { fields, path } of rows) {
-    // A running service can rename or replace a folder during the listing.
+    // Skip duplicates and entries whose parent folder is missing. Both can occur if a running service renames
+    // or replaces a folder during the listing.
     if (files.has(path) || (path !== '.' && files.get(posix.dirname(path))?.kind !== 'folder')) continue
     const [hexMode = '', owner = '', size, mtime, ctime, inode = '', device = ''] = fields
     const mode = Number.parseInt(hexMode, 16)
@@ -69,7 +70,7 @@ export const tooLargeError = (): AppError =>
     },
   )
 
-/** Compares a file with its copy. */
+/** Compares the attributes that must match between a file and its copy. Timestamps and inodes are ignored. */
 export const hasSameAttributes = (a: FileEntry, b: FileEntry | undefined): boolean =>
   a.mode === b?.mode &&
   a.owner === b.owner &&

@@ -1,4 +1,4 @@
-// Recovery from failures whose timing a lab test cannot control.
+// Tests recovery from failures that cannot be timed precisely on a real swarm.
 import { expect, onTestFinished, test } from 'vitest'
 import { toolsWith } from '../../../../testing/actions/toolsFixture.ts'
 import { fakeHost } from '../../../../testing/docker/fakeHost.ts'

@@ -147,7 +147,10 @@ async function* updateReferences(
   }
 }
 
-/** If a node is unreachable, the journal entry is kept, so that the cleanup is retried later. */
+/**
+ * Removes the helper containers and any abandoned copy. If a node is unreachable, the move stays in the
+ * journal, so that the cleanup is retried later.
+ */
 async function cleanUp(move: Move): Promise<void> {
   const results = await Promise.allSettled([cleanUpNode(move, 'source'), cleanUpTarget(move)])
   if (results.every(({ status }) => status === 'fulfilled')) move.tools.moves.save(move.operationId, null)
@@ -164,11 +167,14 @@ async function cleanUpTarget(move: Move): Promise<void> {
   move.save({ hasAbandonedCopy: false })
 }
 
-/** Deleting a pin from the journal makes its constraint permanent. */
+/**
+ * Makes the services' temporary placement constraints permanent, so that no service starts on the leftover
+ * copy. Deleting the constraints from the journal is enough, because Swarmdeck then never removes them.
+ */
 function keepPins({ record, tools, warnings }: Move, volume: string): void {
   const { pins } = tools.replicaJournal
   warnings.add(
-    `The copy ${volume} stays on ${record.nodes.target.hostname}, because a container may have used it`,
+    `The copied volume ${volume} stays on ${record.nodes.target.hostname}, because a container may have used it`,
   )
   for (const { id } of record.services) {
     const pin = pins?.get(id)

@@ -122,7 +122,7 @@ describe.skipIf(!canStartLab)('moving a service, on the lab', { timeout: 600_000
     expect(await describeOld('node1')).toBe(first)
   })
 
-  it('brings the image of an app that has no registry', async () => {
+  it('copies an app’s image to the new node if the image is not in a registry', async () => {
     service = 'shop'
     const repository = labRepository(service, () => ({
       ...swarmdeck,
@@ -203,7 +203,7 @@ describe.skipIf(!canStartLab)('moving a service, on the lab', { timeout: 600_000
     await expectRunning('node2', files)
   })
 
-  it('loses no acknowledged row of a PostgreSQL under constant writes', { timeout: 1_200_000 }, async () => {
+  it('loses no committed PostgreSQL rows under constant writes', { timeout: 1_200_000 }, async () => {
     await lab.lab('databases')
     await create(
       'db',

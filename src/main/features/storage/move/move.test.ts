@@ -40,7 +40,7 @@ async function deploy(stack: string, constraint: string, mounts = 'data:/data') 
   return runToSuccess(demo, { kind: 'stack.deploy', stack, plan: plan.id })
 }
 
-it('stack files, rules and backups follow a move and the move back, and old files are refused', async () => {
+it('updates stack files, rules and backups after each move, and rejects outdated stack files', async () => {
   const { connectionId } = demo
   const client = clientOf(demo)
   const path = freshFolder()
@@ -76,7 +76,7 @@ it('stack files, rules and backups follow a move and the move back, and old file
   await moveTo('demo-node1', 'm_data-2')
 }, 120_000)
 
-it('stopped services stay stopped, and an old file cannot start them on the old copy', async () => {
+it('keeps stopped services stopped, and prevents an outdated stack file from starting them on old data', async () => {
   await deploy('s', 'node.hostname == demo-node1')
   await demo.preview({ kind: 'service.move', service: 's_app', node: 'demo-node2' })
   for (const service of ['s_app', 's_worker'])

@@ -28,7 +28,7 @@ export const moveActions = {
 interface MoveFeatureDeps {
   /** Recovery runs repeatedly, so these tools must not retry credentials that a node has rejected. */
   readonly tools: GetTools
-  /** The journal of operations. */
+  /** Stores the progress of each operation, so that the operation can be finished after a crash. */
   readonly journal: {
     setRecovery(id: string, state: object | null): void
     recoveries(): ReadonlyArray<{ id: string; connectionId: string; state: unknown; isForeign: boolean }>
@@ -84,7 +84,7 @@ export function createMoveFeature(
     schedule(operationId, RETRY_DELAY_MS)
   }
 
-  /** Returns false if the cluster cannot be changed yet. */
+  /** Finishes an interrupted move. Returns false if the cluster has not synced yet or the connection is read-only. */
   async function recover(operationId: string, id: string, record: MoveRecord): Promise<boolean> {
     const state = clusters.snapshot(id)
     if (state?.synced !== true || clusters.connection(id).readOnly) return false
@@ -92,7 +92,8 @@ export function createMoveFeature(
     move.operationId = operationId
     for (const service of record.services)
       if (leftStopped.get(operationId)?.includes(service.id) === true) move.stopped.add(service)
-    // After a crash in the `copying` phase, the replica journal restarts the services.
+    // From the `switching` phase on, this function must restart the services. After a crash in the earlier
+    // `copying` phase, the general crash recovery restores their replica counts instead.
     if (record.phase === 'switching' || record.phase === 'committed') {
       for (const service of record.services) if (service.replicas > 0) move.stopped.add(service)
       move.save({ keepsCopies: true })
@@ -112,7 +113,7 @@ export function createMoveFeature(
     return true
   }
 
-  // A terminal command could exit in the middle of a recovery.
+  // Do not recover moves from a CLI command, because the command could exit before the recovery finishes.
   if (!deps.isOneShot)
     for (const { id, isForeign } of readEntries()) if (!isForeign) schedule(id, POLL_INTERVAL_MS)
   return { actions: bindTools(moveActions, extendTools) }

@@ -50,14 +50,14 @@ function describeServices({ services, requested, nodes: { target } }: MovePlan):
         replicas === 0
           ? `${name} stays stopped.`
           : `${name} stops briefly, then starts on ${target.hostname}.`,
-        `It gets the constraint ${constraints.target.at(-1)}${removed.length === 0 ? '' : ` instead of ${removed.join(', ')}`}.`,
+        `The service will use the placement constraint ${constraints.target.at(-1)}${removed.length === 0 ? '' : ` instead of ${removed.join(', ')}`}.`,
       ),
       ...otherVersions
         .filter(({ node }) => node !== target.hostname)
         .map(({ volume, node }) =>
           consequence(
             'warn',
-            `${volume}, the data of another version, stays on ${node}.`,
+            `The volume ${volume} holds the data of another database version and stays on ${node}.`,
             `Switching to that version returns ${name} to ${node}.`,
           ),
         ),
@@ -84,7 +84,7 @@ function describeData(
     consequence(
       'ok',
       `The data in ${formatList(volumes.map((each) => each.source))} is copied and verified by checksum.`,
-      'Owners, modes and links are kept.',
+      'File owners, permissions and links are preserved.',
     ),
     consequence('idle', 'ACLs, extended attributes and anonymous volumes are not copied.'),
     ...volumes
@@ -102,7 +102,7 @@ function describeData(
           consequence(
             'warn',
             `${target.hostname} has a different CPU architecture.`,
-            'Check that the data files are portable.',
+            'Check that the service’s data files work on both architectures.',
           ),
         ]),
     consequence(
@@ -115,7 +115,7 @@ function describeData(
     consequence(
       'ok',
       `The old data stays on ${source.hostname} until you remove it.`,
-      'Backup rules and the backup history follow the move.',
+      'Backup rules and the backup history are updated to point to the new node.',
     ),
   ]
 }

@@ -24,12 +24,12 @@ export const moveRecord = z.object({
    * `settled`: Only the cleanup remains.
    */
   phase: z.enum(['copying', 'switching', 'committed', 'settled']),
-  /** True if a service may have written to the new volumes. */
+  /** True if a service may have written to the new volumes, so a revert must not delete them. */
   keepsCopies: z.boolean(),
-  /** True from the revert of a move until the target has been cleaned up. */
+  /** True if the move was reverted and its copied volumes may still be on the target node. */
   hasAbandonedCopy: z.boolean().optional(),
   stackFile: z.boolean(),
-  /** `reference` is the value that backups use for the node. */
+  /** `reference` identifies the node in backup rules: its hostname, or its ID if the hostname is not unique. */
   nodes: bySide(z.object({ id: z.string(), hostname: z.string(), reference: z.string() })),
   volumes: z.array(bySide(z.string())),
   services: z.array(
@@ -44,7 +44,10 @@ export const moveRecord = z.object({
 export type MoveRecord = z.infer<typeof moveRecord>
 export type MovedService = MoveRecord['services'][number]
 
-/** Whether a journal entry is a move whose copy the service must not start on. */
+/**
+ * Whether the journal entry is a move that still needs the service's temporary placement constraint. Without
+ * the constraint, the service could start on an incomplete copy of its data.
+ */
 export function holdsPin(entry: unknown, serviceId: string): boolean {
   const record = moveRecord.safeParse(entry).data
   if (record === undefined || !record.services.some(({ id }) => id === serviceId)) return false
@@ -71,9 +74,12 @@ export interface MoveTools extends ActionTools {
   readonly moves: {
     /** This cluster's unfinished moves. */
     list(): readonly MoveRecord[]
-    /** Null deletes the entry. */
+    /** Saves the move in the journal. Passing null deletes the journal entry. */
     save(operationId: string, record: MoveRecord | null): void
-    /** Leaves the entry, if it still exists, to the recovery in the background. */
+    /**
+     * Call this when the operation ends. If the move is still in the journal, it is finished in the background,
+     * and the stopped services are restarted.
+     */
     release(operationId: string, stoppedServiceIds: readonly string[]): void
     moveBackupHistory(relocation: VolumeRelocation): void
     readonly copyAppImage: CopyAppImage
@@ -90,7 +96,7 @@ export class Move {
   /** The services that this process has stopped. */
   readonly stopped = new Set<MovedService>()
   readonly warnings = new Set<string>()
-  /** The node that the services were left on. Null until that is certain. */
+  /** The node that the services ended up on, or null if the outcome is not known yet. */
   result: Side | null = null
   readonly tools: MoveTools
 
@@ -111,13 +117,13 @@ export class Move {
   }
 }
 
-/** The label of a new volume. Its value is the ID of the move. */
+/** Marks the volumes that a move creates. The label's value is the ID of the move. */
 export const MOVE_LABEL = 'swarmdeck.move'
 export const MOVE_HELPER_PREFIX = 'swarmdeck-move-'
 export const helperName = (moveId: string, volume: string): string =>
   `${MOVE_HELPER_PREFIX}${moveId}-${volume}`
 
-/** Points a spec to the node and volumes of one side. */
+/** Returns the spec with the placement constraints and volume names for the source node or the target node. */
 export function placeSpec(
   spec: RawSpec,
   service: MovedService,

@@ -1,4 +1,4 @@
-// Prepares the source and target nodes while the services are still running. It provides the images,
+// Prepares both nodes for a move while the services are still running. Gets the images onto the target node,
 // creates the volumes and helper containers, and checks the free disk space.
 import { AppError } from '../../../../shared/errors.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
@@ -16,7 +16,7 @@ import { openVolumeShell, runScript } from './volumeShell.ts'
 import { VolumeSync } from './volumeSync.ts'
 
 const FALLBACK_IMAGE = 'busybox:stable'
-/** Leaves room for the data that is written during the copy. */
+/** The target needs 5% extra free space for data that is written during the copy. */
 const SPACE_FACTOR = 1.05
 const MAX_VOLUME_BYTES = 2 * 2 ** 40
 
@@ -48,7 +48,8 @@ export async function provideImages(
     }
     const [key = '', value = ''] = constraint.slice('node.labels.'.length).split('==')
     if (!isPresent) {
-      // `docker save` and `docker load` would drop the digest that the service refers to.
+      // The image is not in a registry. Use `copyAppImage`, because `docker save` and `docker load` would drop
+      // the digest that the service refers to.
       const options = { image, from: nodes.source, nodes: [nodes.target], label: key }
       const { missing } = await move.tools.moves.copyAppImage(
         options,

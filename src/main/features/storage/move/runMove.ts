@@ -19,7 +19,7 @@ import { prepareCopy, provideImages, type PreparedCopy } from './prepareMove.ts'
 import { isInUse, request, stopServices, switchService, type Progress } from './switchServices.ts'
 
 const MAX_LIVE_PASSES = 5
-/** After a pass this small, another pass would not shorten the downtime. */
+/** If a copy pass sends fewer bytes than this, another pass would not shorten the downtime. */
 const SMALL_PASS_BYTES = 8 * 2 ** 20
 const REPORT_INTERVAL_MS = 1000
 
@@ -127,7 +127,8 @@ async function* prepare(
 ): Progress<PreparedCopy> {
   assertNotMoving(move.record, move.tools)
   move.save({ phase: 'copying' })
-  // Without a pin, Swarm could start a service on the target's incomplete copy.
+  // Constrain the services to the source node. Otherwise, Swarm could start a task on the target node, where
+  // the copy is still incomplete.
   const { pins: journal } = move.tools.replicaJournal
   for (const { id } of move.record.services)
     if (journal)
@@ -141,7 +142,7 @@ async function* prepare(
   return await prepareCopy(move, plan, image, deadline)
 }
 
-/** Repeats the copy as long as the remaining changes shrink. */
+/** Copies in several passes, as long as each pass has less data to send than the previous pass. */
 async function* copyWhileRunning(copy: PreparedCopy, signal: AbortSignal): Progress<string> {
   let previous = Infinity
   for (let pass = 1; pass <= MAX_LIVE_PASSES; pass += 1) {
@@ -174,8 +175,9 @@ const copyPass = (
   })
 
 /**
- * During the switch, the services may be assigned to different nodes. The crash recovery that restores
- * replica counts must therefore not restart them.
+ * Enters the `switching` phase, in which some services may be assigned to the source node and others to the
+ * target node. Starting them in that state is unsafe, so this turns off the crash recovery that restores
+ * replica counts.
  */
 function beginSwitch(move: Move): void {
   move.save({ phase: 'switching', keepsCopies: false })
@@ -201,7 +203,9 @@ async function* startOnTarget(
       if (result?.state === 'converged') continue
       if (result?.state === 'superseded') {
         move.isSuperseded = true
-        move.warnings.add(`The start of ${name} was not checked, because someone else changed the service`)
+        move.warnings.add(
+          `Swarmdeck did not check whether ${name} started, because someone else changed the service`,
+        )
         continue
       }
       reason = result?.detail ?? ''
@@ -225,7 +229,10 @@ async function* startOnTarget(
   return started.length === 0 ? 'The service stays stopped' : 'Running'
 }
 
-/** Stops the services to compare the volumes. Returns false if the result is unknown. */
+/**
+ * Stops the services and checks that they wrote nothing on the target node, so that a revert loses no data.
+ * Returns false if the check fails.
+ */
 async function* isCopyUnchanged(
   move: Move,
   { syncs }: PreparedCopy,

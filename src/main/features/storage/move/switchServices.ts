@@ -57,8 +57,8 @@ export async function* stopServices(move: Move, side: Side, tools: StepTools, si
 }
 
 /**
- * A service in a crash loop may briefly have no container. Its next task can still start after the request
- * to stop the service.
+ * Whether a task may still start a container. Checking containers is not enough: a service in a crash loop
+ * may briefly have none, and its next task can start even after the service was asked to stop.
  */
 async function* hasStartingTask(
   { record }: Move,
@@ -75,7 +75,7 @@ async function* hasStartingTask(
   )
 }
 
-/** Whether a task's container uses one of the volumes. */
+/** Whether a running task on the given node uses a volume that is being moved. */
 export async function isInUse(move: Move, side: Side, signal: AbortSignal): Promise<boolean> {
   const engine = await move.connect(side, signal)
   const users = await Promise.all(
@@ -90,8 +90,8 @@ export const isOnTarget = (spec: RawSpec, { constraints }: MovedService): boolea
   constraints.target.every((each) => isImageConstraint(each) || specFacts(spec).constraints.includes(each))
 
 /**
- * Changes the spec of a stopped service. A separate update starts the service. A Swarm rollback reverts
- * only that last update, so it cannot switch the service back to its old data.
+ * Assigns a stopped service to the source node or the target node. The service is started later, in a separate
+ * update. A Swarm rollback reverts only the latest update, so it cannot return the service to its old data.
  */
 export async function* switchService(
   move: Move,
@@ -111,6 +111,6 @@ export async function* switchService(
     return pins && side === 'source' ? addPin({ ...raw, Spec }, nodes, tools.state().nodes, pins) : Spec
   }
   yield* request(tools, signal, (engine, each) => changeService(engine, id, { apply }, each))
-  // The permanent constraint has replaced the temporary one.
+  // On the target node, the service has a permanent constraint, so there is no temporary one to remove later.
   if (side === 'target') pins?.add({ id, name, nodes, constraints: [] })
 }

@@ -7,7 +7,7 @@ const MAX_ARGUMENT_BYTES = 100_000
 const HASH_WORKERS = 4
 const DD = `dd bs=${BLOCK_BYTES} iflag=fullblock status=none`
 
-/** Ascending block numbers by file. */
+/** The numbers of the selected blocks of each file, in ascending order. */
 export type BlockSelection = ReadonlyMap<FileEntry, readonly number[]>
 
 /** Large files are compared and copied in blocks. All other files are copied whole, with tar. */
@@ -20,7 +20,7 @@ export const listBlocks = (file: FileEntry): number[] =>
 /** Plain single quotes pass every byte through unchanged. */
 const quote = (path: string): string => `'${path.replaceAll("'", `'\\''`)}'`
 
-/** Repeats the command as often as the limit on the size of arguments requires. */
+/** Splits the files across several commands, so that no command exceeds the argument size limit. */
 function toCommands(command: string, files: readonly FileEntry[]): string[] {
   const commands: string[] = []
   let paths = ''
@@ -118,7 +118,10 @@ export const attributesScript = (files: readonly FileEntry[]): string =>
     ),
   ].join('\n')
 
-/** md5sum's output is ambiguous for names with line breaks or backslashes. */
+/**
+ * Whether the file can be passed to md5sum as an argument. Names with line breaks or backslashes cannot,
+ * because they make md5sum's output ambiguous.
+ */
 const isHashedByName = (file: FileEntry): boolean =>
   file.kind === 'file' && !isLarge(file) && !/[\n\r\\]/.test(file.path)
 
@@ -140,7 +143,7 @@ export function hashScript(selection: BlockSelection): string {
   ].join('\n')
 }
 
-/** Null if the block could not be read. A small file has only block 0. */
+/** Returns a block's checksum, or null if the block could not be read. A small file has only block 0. */
 export type HashLookup = (file: FileEntry, block: number) => string | null
 
 export function parseHashes(selection: BlockSelection, output: string): HashLookup {

@@ -15,7 +15,7 @@ import { PROBE_SCRIPT } from './syncScripts.ts'
 export interface Script {
   /** Shown in the node's process list. */
   readonly name: string
-  /** One character per byte. */
+  /** The script is sent as Latin-1 (one character per byte), because file names may not be valid UTF-8. */
   readonly text: string
   readonly input?: AsyncIterable<Uint8Array>
   /**
@@ -28,7 +28,7 @@ export interface Script {
 export interface VolumeShell {
   /** For example, `data on node1`. */
   readonly label: string
-  /** True if each process uses one of the few sessions that sshd allows. */
+  /** True if each `exec` call takes up an SSH session. sshd allows only a few sessions per connection. */
   readonly hasSessionLimit?: boolean
   exec(
     command: readonly string[],
@@ -38,8 +38,8 @@ export interface VolumeShell {
 }
 
 /**
- * Reads the script from stdin, ahead of the data. The script cannot be an argument, because Docker limits
- * argument size and requires UTF-8.
+ * A shell command that reads a script from the start of stdin and runs it. The rest of stdin is the script's
+ * input. The script cannot be an argument, because Docker limits argument size and requires UTF-8.
  */
 const LOADER =
   'export LC_ALL=C TZ=UTC; read -r size && script=$(dd bs="$size" count=1 iflag=fullblock status=none) && eval "$script"'
@@ -47,7 +47,7 @@ const toCommand = (name: string): string[] => ['sh', '-c', LOADER, `swarmdeck-mo
 const MAX_OUTPUT_BYTES = 400 * 2 ** 20
 const HELPER_LIFETIME_SECONDS = 7 * 24 * 3600
 
-/** Yields the script's output. Errors: `host.commandFailed`, or `timeout` if no data flows. */
+/** Yields the script's output. Throws `host.commandFailed` if the script fails, or `timeout` if no data flows. */
 export async function* streamScript(
   shell: VolumeShell,
   { name, text, input, isLive = false }: Script,
@@ -72,7 +72,7 @@ export async function* streamScript(
     }
     const { code, stderr } = next.value
     const diskFull = /No space left on device|quota exceeded/i.exec(stderr)?.[0]
-    // BusyBox find can exit with 0 although it missed files.
+    // BusyBox find can exit with 0 although it missed files, so a listing also fails on any error output.
     const isComplete = code === 0 && (name !== 'list' || stderr === '')
     if (diskFull === undefined && code !== null && (isComplete || isLive)) return
     // Only the end of the message is shown, because file names can be confidential.
@@ -114,7 +114,7 @@ export function prestartScripts(shell: VolumeShell, names: readonly string[]): V
     }
     const output = shell.exec(command, input(), stop.signal)
     const started = { command, stdin, stop, output, first: output.next(), isAvailable: true }
-    // A process that has lost its connection is not used.
+    // If the process responds before it has received a script, its connection was lost. Do not use it.
     const discard = (): void => void (started.isAvailable = false)
     started.first.then(discard, discard)
     return started
@@ -146,7 +146,7 @@ interface HelperOptions {
   readonly logins: RegistryAuthProvider
 }
 
-/** The caller removes the container by its name. */
+/** Starts a helper container that mounts the volume. The caller must remove the container, using `name`. */
 export async function openVolumeShell(
   connect: (signal: AbortSignal) => Promise<Engine>,
   { name, volume, hostname, readOnly, images, logins }: HelperOptions,
@@ -177,7 +177,7 @@ export async function openVolumeShell(
       }
       const output = await runScript(shell, { name: 'probe', text: PROBE_SCRIPT, isLive: true }, signal)
       if (output.endsWith('ready\n')) return shell
-      reason = `${Image} lacks a required program.`
+      reason = `The image ${Image} lacks a program that is required to copy the data.`
     } catch (error) {
       signal.throwIfAborted()
       reason = errorMessage(error)

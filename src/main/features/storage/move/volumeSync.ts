@@ -31,7 +31,7 @@ import {
 } from './syncScripts.ts'
 import { prestartScripts, runScript, streamScript, type VolumeShell } from './volumeShell.ts'
 
-/** Timestamps are compared in whole seconds. */
+/** Slightly more than one second, because file timestamps are compared in whole seconds. */
 const TIMESTAMP_RESOLUTION_MS = 1100
 
 export interface PassOptions {
@@ -60,7 +60,7 @@ export class VolumeSync {
     this.#target = target
   }
 
-  /** Starts the processes of the next pass, so that their startup does not add to the downtime. */
+  /** Starts the processes for the next copy pass early, so that their startup does not add to the downtime. */
   prestartPass(): void {
     this.#source = prestartScripts(this.#source, ['list', 'hash', 'read', 'list'])
     this.#target = prestartScripts(this.#target, ['prepare', 'write', 'hash', 'list'])
@@ -74,8 +74,9 @@ export class VolumeSync {
     const { isLive, signal } = options
     const files = await listFiles(this.#source, options)
     if (isLive) {
-      // Every later write must change the file's ctime, so wait for the next second to begin. Dirty pages must
-      // also be flushed, because a write to a memory-mapped page updates the ctime only if the page is clean.
+      // The next pass detects changes by ctime, which is read in whole seconds. Wait for the next second, so
+      // that any later write changes the ctime. Also flush dirty pages, because a write to a memory-mapped
+      // page updates the ctime only if the page is clean.
       await pause(TIMESTAMP_RESOLUTION_MS, signal)
       await runScript(this.#source, { name: 'flush', text: FLUSH_SCRIPT }, signal)
     }
@@ -146,7 +147,10 @@ export class VolumeSync {
     )
   }
 
-  /** A block that was never written is a hole, so sparse files stay sparse. */
+  /**
+   * Returns the checksum of a block on the target. A block that was never written counts as all zeros. Blocks
+   * of zeros are therefore not copied, and sparse files stay sparse.
+   */
   #knownHash({ path }: FileEntry, block: number): string | null {
     const sum = this.#targetBlocks.get(path)?.[block]
     return sum === undefined ? this.#zeroHash : sum
@@ -168,7 +172,7 @@ export class VolumeSync {
     for (const pack of packScripts(small)) await this.#pipe(pack, UNPACK_SCRIPT, options)
   }
 
-  /** @returns `contents` without the blocks that the target already had */
+  /** Copies the changed blocks of large files. Returns `contents` without the blocks that the target already had. */
   async #copyBlocks(
     contents: BlockSelection,
     sourceHash: HashLookup,
@@ -185,7 +189,7 @@ export class VolumeSync {
     return new Map(written)
   }
 
-  /** Also flushes the target to disk and lists it. */
+  /** Sets owners, modes and times on the target. Then flushes the target to disk and refreshes `#targetFiles`. */
   async #applyAttributes(files: FileList, changed: FileList, { isLive, signal }: PassOptions): Promise<void> {
     // Replacing a file changes the modification time of its folder.
     const parents = [...changed.keys()].flatMap((path) => files.get(posix.dirname(path)) ?? [])

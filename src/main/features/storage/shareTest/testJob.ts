@@ -39,7 +39,7 @@ export interface TestJob {
   readonly testId: string
   readonly image: string
   readonly script: string
-  /** Node IDs. */
+  /** The IDs of the nodes on which the job must not run. */
   readonly excludedNodes: readonly string[]
   /** If null, the container mounts nothing and uses the host network. */
   readonly volume: {
@@ -51,7 +51,7 @@ export interface TestJob {
   readonly registryAuth: string | null
 }
 
-/** Creates a global job (API 1.41) without restarts, and returns its ID. */
+/** Creates a global job whose tasks are not restarted, and returns its ID. Jobs require Docker API 1.41. */
 export async function createJob(engine: Engine, job: TestJob, signal: AbortSignal): Promise<string> {
   const { volume } = job
   const labels = { [testLabel]: job.testId }
@@ -85,7 +85,7 @@ export async function createJob(engine: Engine, job: TestJob, signal: AbortSigna
             }),
       },
       RestartPolicy: { Condition: 'none' },
-      // The node's default log driver may not support reading logs.
+      // Use json-file, because the node's default log driver may not support reading logs.
       LogDriver: { Name: 'json-file' },
       Placement: { Constraints: job.excludedNodes.map((id) => `node.id!=${id}`) },
       ...(volume === null ? { Networks: [{ Target: 'host' }] } : {}),
@@ -167,7 +167,10 @@ export async function readTaskOutput(engine: Engine, taskId: string, signal: Abo
   return demultiplex(Buffer.concat(chunks))
 }
 
-/** Each frame has an 8-byte header (stream, three zeros, length), followed by its text. */
+/**
+ * Extracts the text from a Docker log stream. Each frame starts with an 8-byte header that contains the stream
+ * type, three zero bytes and the length.
+ */
 function demultiplex(bytes: Buffer): string {
   let text = ''
   for (let offset = 0; offset + 8 <= bytes.length;) {

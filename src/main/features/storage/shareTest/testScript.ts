@@ -1,4 +1,5 @@
-// The two shell scripts of a share test, and their parsers. One checks the server's port, and the other writes and reads a file.
+// The two shell scripts that test a network share, and the parsers for their output. The first script checks
+// the server's port. The second writes a file to the share and reads it back.
 import { assertNever } from '../../../../shared/errors.ts'
 import { mountOption, shareOptions } from '../../../../shared/storage/shareOptions.ts'
 import type { MountOutcome, Share } from '../../../../shared/model/share.ts'
@@ -55,7 +56,10 @@ const exitCodes = {
   unreadable: 15,
 } as const
 
-/** Writes a temporary file, reads it back, measures speed and removes it. A read-only share is only listed. */
+/**
+ * The script writes a temporary file, reads it back, measures the write speed and removes the file. On a
+ * read-only share, it only lists the folder.
+ */
 export function shareScript(share: Share): string {
   const list = `ls ${mountPoint} >/dev/null 2>/tmp/e || { echo "share said $(cat /tmp/e)"; exit ${exitCodes.unreadable}; }`
   if (share.readOnly) return [list, 'echo "share read"'].join('\n')
@@ -64,7 +68,7 @@ export function shareScript(share: Share): string {
     `f=${mountPoint}/.swarmdeck-test-$(hostname)-$$`,
     'trap \'rm -f "$f" "$f.1"\' EXIT',
     'w="written by $(hostname) $$"',
-    // NFS reports a full share only when the data is flushed.
+    // Use fsync, because NFS reports a full share only when the data is flushed.
     'if ! said=$(echo "$w" | dd of="$f" conv=fsync 2>&1); then',
     '  echo "share said $(echo "$said" | grep -v "records [io]")"',
     '  case $said in',
@@ -77,7 +81,7 @@ export function shareScript(share: Share): string {
     `[ "$(cat "$f")" = "$w" ] || { echo "share said another text was read back"; exit ${exitCodes.damaged}; }`,
     // Test chown to detect root_squash. Docker needs chown to copy an image's files into an empty volume.
     ...(share.kind === 'nfs' ? ['chown 1 "$f" 2>/dev/null || echo "share squashed"'] : []),
-    // Not every dd reports its duration, so also record the uptime as a fallback.
+    // Some versions of dd do not report a duration, so also measure the time with /proc/uptime.
     'read t0 x </proc/uptime',
     'for i in 1 2 3 4 5; do dd if=/dev/zero of="$f.1" bs=512 count=1 conv=fsync 2>&1 | sed -n "s/^/share small /p"; done',
     'read t1 x </proc/uptime; echo "share clock small $t0 $t1"',
@@ -146,9 +150,12 @@ function outcomeOf(exitCode: number): MountOutcome {
 }
 
 export const ROOT_SQUASH_NOTE =
-  'Mounted, written and read back, but root cannot change file owners (root_squash). If the image has files at the mount point, mount the volume with nocopy'
+  'Mounted, written and read back, but root cannot change file owners (root_squash). If the image has files at the mount point, mount the volume with the nocopy option'
 
-/** Returns a sentence without the final period. The test runs as root, which NFS servers usually map to nobody. */
+/**
+ * Returns a sentence without the final period. Several messages mention root, because the test runs as root
+ * and NFS servers usually map root to an unprivileged user (root_squash).
+ */
 export function describeOutcome(outcome: MountOutcome, share: Share, cause: string): string {
   const address = share.kind === 'nfs' ? `${share.server}:${share.path}` : `//${share.server}/${share.share}`
   switch (outcome) {

@@ -60,7 +60,7 @@ const CLEANUP_TIMEOUT_MS = 30_000
 /** Test services, containers and volumes older than this are treated as leftovers of an interrupted test. */
 const LEFTOVER_AGE_MS = 10 * 60_000
 
-/** Yields progress, with `ended` set on the last value. If `signal` aborts, it cleans up and returns. */
+/** Yields progress updates. The last update has `ended` set. If `signal` aborts, the test cleans up and stops. */
 export async function* testShare(
   { engine, state, tools, limits = defaultLimits }: ShareTestDeps,
   { share, password, image, nodes: chosen, createFolder }: ShareTestInput,
@@ -230,7 +230,7 @@ export async function* testShare(
     failed = toAppError(error, 'the share test')
   } finally {
     // This also runs if the consumer stops iterating early.
-    if (needsCleanup) leftBehind = await clean()
+    if (needsCleanup) leftBehind = await cleanUp()
   }
   // Diagnose missing paths only after cleanup, because Swarm keeps restarting failed tasks while the job exists.
   const notFound = [...lines.values()].filter(({ outcome }) => outcome === 'no-such-export')
@@ -279,7 +279,7 @@ export async function* testShare(
       })
   }
 
-  async function clean(): Promise<readonly string[]> {
+  async function cleanUp(): Promise<readonly string[]> {
     const timeout = AbortSignal.timeout(CLEANUP_TIMEOUT_MS)
     const nodes = eligible.map(({ id, hostname }) => ({ id, hostname }))
     const leftovers: string[] = []
@@ -326,8 +326,8 @@ const MAX_ATTEMPTS = 14
 
 /**
  * Removes a test's containers and volumes from each node, retrying while containers shut down.
- * @param cleanChecks how many consecutive checks must find no leftovers. A canceled test can still start a
- * container after a check.
+ * @param cleanChecks how many consecutive checks must find no leftovers. A canceled test needs several
+ * checks, because Swarm may still start a container after the first one.
  * @returns one sentence, without the final period, for each node that has leftovers
  */
 async function removeFromNodes(
@@ -339,24 +339,24 @@ async function removeFromNodes(
   signal: AbortSignal,
 ): Promise<string[]> {
   const slots = new Semaphore(CLEANUP_CONCURRENCY)
-  const message = await Promise.all(
+  const messages = await Promise.all(
     nodes.map(async ({ id, hostname }) => {
       let release = (): void => {}
       try {
         release = await slots.acquire(signal)
         const host = await tools.nodeHost(id, signal)
-        let clean = 0
+        let emptyChecks = 0
         await waitUntil({
           read: async () => {
             const found = await removeLeftovers(await host.engine(signal), testId, olderThanMs, signal)
-            clean = found === 0 ? clean + 1 : 0
+            emptyChecks = found === 0 ? emptyChecks + 1 : 0
           },
-          isDone: () => clean >= cleanChecks,
+          isDone: () => emptyChecks >= cleanChecks,
           intervalMs: RETRY_DELAY_MS,
           maxAttempts: MAX_ATTEMPTS,
           signal,
         })
-        if (clean >= cleanChecks) return null
+        if (emptyChecks >= cleanChecks) return null
         return `The empty volume ${testId} remains on ${hostname} because its mount is still in progress. The next test removes it`
       } catch (error) {
         const reason = signal.aborted ? 'it did not respond in time' : toAppError(error, hostname).message
@@ -366,5 +366,5 @@ async function removeFromNodes(
       }
     }),
   )
-  return message.filter((each) => each !== null)
+  return messages.filter((each) => each !== null)
 }

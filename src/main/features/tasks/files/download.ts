@@ -1,4 +1,4 @@
-// Downloads a file from a container unchanged, or a folder as a tar archive.
+// Downloads a file or folder from a container. A folder is downloaded as a tar archive.
 import { extract } from 'tar-stream'
 import { AppError } from '../../../../shared/errors.ts'
 import { MAX_TRANSFER_BYTES, baseNameOf } from '../../../../shared/model/containerFile.ts'
@@ -16,7 +16,7 @@ export type Download =
  */
 const CHUNK_BYTES = 192 * 1024
 
-/** Errors: `engine.notFound`, `input.invalid` if the download is too large. */
+/** Throws `engine.notFound` if the path does not exist, and `input.invalid` if the download is too large. */
 export async function* download(
   container: TaskContainer,
   path: string,

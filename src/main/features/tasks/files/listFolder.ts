@@ -13,14 +13,17 @@ export interface ListedFile extends ContainerFile {
 
 export interface Listing {
   readonly files: readonly ListedFile[]
-  /** The folder's own entry, or null if unknown. */
+  /** The entry for the listed folder itself (`.`), or null if it is not available. */
   readonly self: ListedFile | null
   readonly missing: string | null
   /** False if the container is stopped or has no usable shell. */
   readonly hasShell: boolean
 }
 
-/** Names cannot contain a slash, so `//` is a safe terminator. Links to folders are listed again at the end. */
+/**
+ * Each name in the output ends with `//`, which cannot occur in a file name. After a `////` line, the script
+ * lists the symlinks that point to folders.
+ */
 export const listScript = [
   'cd "$1" || exit 41',
   'f="%f|%s|%Y|%u|%g|%U|%G|%n//%N//"',
@@ -30,7 +33,7 @@ export const listScript = [
   'exit 0',
 ].join('\n')
 
-/** Errors: `engine.notFound`, `engine.invalid` if the path is not a readable folder. */
+/** Throws `engine.notFound` if the path does not exist, and `engine.invalid` if it is not a readable folder. */
 export async function listFolder(
   container: TaskContainer,
   path: string,
@@ -39,7 +42,8 @@ export async function listFolder(
   const output = container.isRunning ? await runListScript(container, path, signal) : null
   if (output?.code === 41) throw toOpenError(container, path, output.stderr)
   const all = parseStatOutput(output?.stdout.toString('utf8') ?? '')
-  // Without `stat`, the script lists nothing, not even the folder itself.
+  // Empty output means that the script could not run or that the image has no `stat`. Even an empty folder
+  // would list itself.
   if (all.length === 0) return { ...(await listArchive(container, path, signal)), hasShell: false }
   return {
     files: all.filter(({ name }) => name !== '.'),
@@ -120,7 +124,7 @@ export function parseStatOutput(text: string): ListedFile[] {
   return found
 }
 
-/** The script adds `./` so that names are not parsed as options. */
+/** `listScript` prefixes names with `./`, so that a name starting with a dash is not parsed as an option. */
 const stripDotSlash = (path: string): string => (path.startsWith('./') ? path.slice(2) : path)
 const nameOrId = (name: string, id: string): string => (name === '' || name === 'UNKNOWN' ? id : name)
 /** `stat` prints a link as `'./lib' -> 'usr/lib'`. */

@@ -40,7 +40,8 @@ export class Uploads {
 
   /**
    * @param onEnd called once, with the error if the upload failed
-   * @returns the upload ID and any conflicting file names. The ID is null if there are conflicts and `replace` is false.
+   * @returns the upload ID and the names that already exist in the folder. If any exist and `replace` is
+   * false, no upload is started and the ID is null.
    */
   async start(
     container: TaskContainer,
@@ -92,7 +93,7 @@ export class Uploads {
     return { id, existing: existing.map(({ name }) => name) }
   }
 
-  /** Throws the upload's error if it has already failed. */
+  /** Adds the next chunk of data to an upload. Throws the upload's error if the upload has already failed. */
   async take(id: string, bytes: Uint8Array): Promise<void> {
     const { buffer } = this.#get(id)
     this.#resetIdleTimer(id)
@@ -158,7 +159,7 @@ async function write(job: WriteJob, signal: AbortSignal): Promise<void> {
     await putArchive(container, folder, entriesOf(job, tempNames), signal)
     if (tempPrefix === null) return
     const { uid, gid } = job.owner
-    // Move in batches to stay below the argument limit.
+    // Move the files in batches, to stay below the size limit for command-line arguments.
     for (let index = 0; index < topLevel.length; index += 200) {
       const pairs = topLevel
         .slice(index, index + 200)
@@ -173,7 +174,10 @@ async function write(job: WriteJob, signal: AbortSignal): Promise<void> {
   }
 }
 
-/** When merging into an existing folder, replaced files and existing folders keep their owner and mode. */
+/**
+ * Renames the uploaded files from their temporary names to their final names. If a folder already exists, the
+ * upload is merged into it, and existing files and folders keep their owner and mode.
+ */
 export const moveScript = [
   'cd "$1" || exit 1; O=$2; F=$PWD; export O; shift 2',
   'while [ $# -gt 0 ]; do',
@@ -287,7 +291,7 @@ function toUploadError(error: unknown, name: string, folder: string): AppError {
   return appError
 }
 
-/** Backpressure is applied to the client above this size. */
+/** If the buffer holds more than this, the client's writes wait until Docker has consumed some data. */
 const MAX_BUFFERED_BYTES = 2 * 2 ** 20
 
 /** Holds data that the client has sent and Docker has not consumed yet. */
