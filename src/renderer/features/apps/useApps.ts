@@ -51,7 +51,10 @@ export function useCheckCommits(app: string) {
   })
 }
 
-/** Inspects the given ref, or the latest commit if the ref is null, and opens the deploy confirmation. */
+/**
+ * Reads the app's repository at a Git ref, then asks the user to confirm deploying that commit. Pass null as
+ * the ref to use the branch or tag that the app is configured with.
+ */
 export function useDeployCommit(app: App) {
   const client = useClient()
   const act = useActionDialog()

@@ -18,9 +18,9 @@ interface ActionPickerProps {
   readonly cluster: ClusterSnapshot
   /** The label of the preselected action. */
   readonly initial?: string | undefined
-  /** Hides "Scale by load", which cannot be added to an existing rule. */
+  /** True when adding an action to an existing rule. Hides "Scale by load", which needs a separate rule. */
   readonly isForExistingRule?: boolean
-  /** Stacks that already have a rule for new commits. */
+  /** Stacks that a rule already deploys on every new commit. A stack can have only one such rule. */
   readonly followedStacks?: readonly string[]
   readonly onPick: (choice: RuleChoice, target: string) => void
   readonly onCancel: () => void

@@ -1,4 +1,4 @@
-// Suggests automation rules for services that have swarm-cronjob labels.
+// Offers to create automation rules for services that are labeled for swarm-cronjob, a third-party scheduler.
 import { Button, Checkbox } from '@mantine/core'
 import { keepPreviousData, useMutation, useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
@@ -85,7 +85,7 @@ function ProposalForm({ connectionId, proposed: { proposals, warning }, onClose 
   const [selected, setSelected] = useState(() =>
     proposals.flatMap(({ service, rule }) => (rule === null ? [] : service)),
   )
-  // Services whose rule has been created. A retry after a failure skips them.
+  // The services whose rules have already been created. If a later rule fails, the retry skips these services.
   const [created, setCreated] = useState<readonly string[]>([])
   const pending = proposals.filter(({ service }) => selected.includes(service) && !created.includes(service))
   const create = useMutation({

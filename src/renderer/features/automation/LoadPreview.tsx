@@ -1,4 +1,4 @@
-// Charts a service's past load, and the replica counts that the autoscaling rule would have chosen.
+// Charts a service's past load, together with the replica counts that an autoscaling rule would have chosen.
 import { SegmentedControl } from '@mantine/core'
 import { useDebouncedValue } from '@mantine/hooks'
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
@@ -55,7 +55,8 @@ export function LoadPreview({ connectionId, service, when }: ScaleTarget & { rea
 const hasData = ({ needed }: Preview): boolean => needed.some((value) => value !== null)
 
 function describePreview(preview: Preview, range: 'day' | 'week'): string {
-  if (!hasData(preview)) return 'No metrics have been recorded yet for a preview.'
+  if (!hasData(preview))
+    return 'There is no preview, because no metrics have been recorded for this service yet.'
   const { replicas } = preview
   const [min, max] = [Math.min(...replicas), Math.max(...replicas)]
   const changes = replicas.filter((count, index) => index > 0 && count !== replicas[index - 1]).length

@@ -1,5 +1,5 @@
-// The New rule dialog, in which the user picks an action. Service actions and backup actions then open
-// their own dialogs. All other actions open the rule editor.
+// The New rule dialog. The user first picks the action to automate. A service action or a backup is then
+// configured in that action's regular dialog. Any other action is configured in the rule editor.
 import { useState } from 'react'
 import type { ClusterSnapshot } from '../../api/cluster.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'

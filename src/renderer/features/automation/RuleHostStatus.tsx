@@ -1,4 +1,4 @@
-// Shows whether rules run on an always-on host or only while Swarmdeck is open.
+// Shows where automation rules run: on a server that is always on, or on this computer while Swarmdeck is open.
 import { useQuery } from '@tanstack/react-query'
 import type { ReactNode } from 'react'
 import { Link } from 'react-router'

@@ -1,4 +1,4 @@
-// The runs of one rule, each with its trigger, result, exit code and output.
+// Lists the runs of one automation rule, each with its trigger, result, exit code and output.
 import { Button } from '@mantine/core'
 import { IconChevronRight } from '@tabler/icons-react'
 import { useCallback } from 'react'

@@ -54,7 +54,10 @@ export function titleOf({ template, actions }: RuleStep, { services }: ClusterSn
   )
 }
 
-/** Summarizes the settings that are edited in the action's dialog. Returns null if there is no such dialog. */
+/**
+ * Returns a one-line summary of an action's settings, such as "To 3 replicas". Only actions that are edited
+ * in a separate dialog have a summary. For all other actions, returns null.
+ */
 export function summaryOf(action: Action): string | null {
   if (action.kind === 'service.scale') return `To ${formatPlural(action.replicas, 'replica')}`
   if (action.kind === 'service.image')
@@ -110,7 +113,10 @@ interface Option {
   readonly label: string
 }
 
-/** Adds selected values that are missing from the options, such as a node's hostname or a deleted service. */
+/**
+ * Adds an option for each selected value that has none, so that the select can display it. For example, a
+ * saved rule may refer to a deleted service, or to a node by its hostname instead of its ID.
+ */
 function withSelected(options: readonly Option[], selected: readonly string[]): Option[] {
   const known = new Set(options.map(({ value }) => value))
   const others = selected.filter((value) => !known.has(value))
@@ -220,7 +226,7 @@ function InlineSettings({ step, cluster, errors, onChange }: StepFieldsProps) {
   if (action.kind === 'node.drain')
     return (
       <Checkbox
-        label="Start a second task first for services that run only on the drained node"
+        label="Before draining, start a second task for services that run only on this node"
         checked={action.scaleUpFirst}
         onChange={(event) => set({ scaleUpFirst: event.currentTarget.checked })}
       />

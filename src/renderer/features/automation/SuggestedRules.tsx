@@ -1,4 +1,4 @@
-// Suggests common rules while the cluster has none.
+// Suggests common automation rules. Shown when the cluster has no rules yet.
 import { Button } from '@mantine/core'
 import { notifications } from '@mantine/notifications'
 import { IconArrowsDiagonal, IconDeviceFloppy, IconTag, IconTrash } from '@tabler/icons-react'

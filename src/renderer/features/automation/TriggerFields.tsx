@@ -18,7 +18,10 @@ const TRIGGER_KINDS = [
   { value: 'alert', label: 'When…' },
 ] as const
 
-/** Stack-scoped tokens cannot use alert triggers, because alerts cover all stacks. */
+/**
+ * Returns the trigger types that the user can choose. Alerts cover all stacks, so the alert trigger is hidden
+ * if the user's access token is limited to certain stacks.
+ */
 export function useTriggerKinds() {
   const hasFullAccess = useStacksBlock() === null
   return TRIGGER_KINDS.filter(({ value }) => hasFullAccess || value !== 'alert')
@@ -26,9 +29,9 @@ export function useTriggerKinds() {
 
 interface TriggerFieldsProps {
   readonly trigger: TriggerState
-  /** Set if the action scales exactly one service, which enables the load trigger. */
+  /** The service to scale, if the action scales exactly one service. The "By load" trigger requires it. */
   readonly scaleTarget?: ScaleTarget | null
-  /** If true, a missing value is shown as an error. */
+  /** True once the user has submitted the form. Empty required fields show an error only after that. */
   readonly isSubmitted?: boolean
 }
 
@@ -98,7 +101,8 @@ interface TimeZoneSelectProps {
 }
 
 function TimeZoneSelect({ value, onChange }: TimeZoneSelectProps) {
-  // Intl.supportedValuesOf omits UTC and aliases such as Asia/Kolkata, so add the zones that this rule may need.
+  // Intl.supportedValuesOf omits UTC and aliases such as Asia/Kolkata. Add UTC, the local zone and the
+  // selected zone explicitly, so that they are always listed.
   const zones = useMemo(
     () => [...new Set([localTimeZone, 'UTC', value, ...Intl.supportedValuesOf('timeZone')])],
     [value],

@@ -100,8 +100,8 @@ async function edit(fields: object = {}, answers: FakeHandlers = {}) {
 }
 const runs = () => screen.findByLabelText('Runs of Nightly')
 
-describe('the runs of a rule', () => {
-  it('open on a click, with the reason, exit code and output', async () => {
+describe('the run history of a rule', () => {
+  it('opens on a click and shows the reason, exit code and output of a run', async () => {
     renderPage({ last: failedRun })
     await user.click(await screen.findByText('Nightly'))
     const pane = await runs()
@@ -110,7 +110,7 @@ describe('the runs of a rule', () => {
     expect(screen.queryByRole('dialog')).toBeNull()
   })
 
-  it('open with Enter and from the menu, and say when the first run is', async () => {
+  it('opens with Enter or from the menu, and shows when the first run is scheduled', async () => {
     renderPage()
     ;(await screen.findByText('Nightly')).closest('tr')?.focus()
     await user.keyboard('{Enter}')
@@ -122,7 +122,7 @@ describe('the runs of a rule', () => {
     await runs()
   })
 
-  it('open from the link of an alert, and offer to take over a rule whose token was revoked', async () => {
+  it('opens from a link in an alert, and offers to take over a rule whose token was revoked', async () => {
     function Linked() {
       const navigate = useNavigate()
       useEffect(() => void navigate(address.rule('c1', 'r1')), [navigate])
@@ -159,7 +159,7 @@ describe('the rule editor', () => {
     await waitFor(() => expect(changes()).toMatchObject([{ to: { when: { words: 'hourly' } } }]))
   })
 
-  it('changes the time zone, the services and the replicas, also without a preview', async () => {
+  it('changes the time zone, the services and the replicas, even if no preview is available', async () => {
     const unreachable = () => Promise.reject(new AppError('connection.notConnected', 'Not connected.'))
     const changes = await edit({}, { 'actions.preview': unreachable })
     await choose('Time zone', 'UTC')
@@ -242,7 +242,7 @@ describe('the rule editor', () => {
     expect(screen.getByLabelText('Name')).toHaveValue('Daily')
   })
 
-  it('rejects a load rule that does more than scale one service', async () => {
+  it('rejects an autoscaling rule that does anything besides scaling one service', async () => {
     const changes = await edit({ when: { kind: 'load', figure: 'cpu', target: 60, min: 2, max: 4 } })
     await press('Add action…')
     await choose('What it does', 'Free space')

@@ -24,7 +24,7 @@ export interface RuleChoice {
   }
   /** Creates the initial action. It may be invalid until the user fills in the required fields. */
   readonly create: (target: string) => Action
-  /** The name of a new rule. The default is the label. */
+  /** Returns the suggested name for a new rule. If omitted, `label` is used as the name. */
   readonly name?: (targetLabel: string) => string
 }
 

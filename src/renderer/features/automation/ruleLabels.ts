@@ -11,7 +11,7 @@ const DAY_FORMAT = {
   minute: '2-digit',
 } as const
 
-/** For example, `Thu 24 December, 08:00`. The default time zone is this computer's. */
+/** Formats a timestamp like `Thu 24 December, 08:00`. Uses the local time zone by default. */
 export const formatDay = (iso: string, timeZone?: string): string =>
   new Date(iso).toLocaleString('en-GB', { ...DAY_FORMAT, timeZone }).replace(' at ', ', ')
 
@@ -19,7 +19,7 @@ export const formatSchedule = ({ words, timeZone }: Schedule): string => `${word
 
 const MINUTE_MS = 60_000
 
-/** For example, `in 15 h`. */
+/** Formats the time remaining until a timestamp, such as `in 15 h`. */
 export function formatTimeUntil(iso: string, now: number): string {
   const minutes = Math.round((Date.parse(iso) - now) / MINUTE_MS)
   if (minutes < 1) return 'now'
@@ -38,7 +38,7 @@ export const describeTrigger = (when: AutomationRule['when'], alerts: readonly A
         ? `${when.figure === 'cpu' ? 'CPU' : 'memory'} around ${when.target}%`
         : `alert: ${alerts.find(({ id }) => id === when.rule)?.name ?? 'deleted alert rule'}`
 
-/** Whether the rule was turned off because its owner's token is no longer valid. */
+/** Whether the rule was turned off because its owner's access token has expired or was revoked. */
 export const isOrphanedRule = ({ on, problem }: AutomationState): boolean =>
   !on && (problem?.code === 'tokenRevoked' || problem?.code === 'tokenExpired')
 

@@ -10,7 +10,7 @@ const onlyStep = (...actions: unknown[]) => {
   return step
 }
 
-test('only neighbors with the same settings share a step, and no action is lost or reordered', () => {
+test('groups only consecutive actions with the same settings into a step, without losing or reordering any', () => {
   const fixed = { newest: undefined }
   const actions = [
     update('a', { except: ['a:1.1'] }),
@@ -25,7 +25,7 @@ test('only neighbors with the same settings share a step, and no action is lost 
   expect(steps.flatMap((step) => step.actions)).toEqual(actions)
 })
 
-test('an added service gets the policy, but not the image or the failed versions of another service', () => {
+test('a service added to a step inherits the update policy, but not the image or failed versions of other services', () => {
   const web = update('web', { except: ['web:1.1'], lastImage: 'web:1.0', withRegistryAuth: true })
   const { actions } = withTargets(
     onlyStep(web),

@@ -8,15 +8,18 @@ import { validateAction } from '../actions/validateAction.ts'
 
 export interface RuleStep {
   readonly key: number
-  /** The settings that the step's actions share. Preserved even if no service or node is selected. */
+  /**
+   * An action that holds the settings common to the whole step. It preserves those settings when the user
+   * deselects every service or node, which leaves `actions` empty.
+   */
   readonly template: Action
-  /** May be invalid while the user types. */
+  /** One action for each selected service or node. The actions may be invalid while the user is editing. */
   readonly actions: readonly Action[]
 }
 
 let lastKey = 0
 
-/** Fields that are specific to one service or node, and must not be copied to the step's other targets. */
+/** Fields that are specific to one service or node. They are ignored when comparing the settings of actions. */
 const TARGET_FIELDS = new Set(['service', 'node', 'from', 'together', 'except', 'lastImage'])
 
 /** Returns the service or node that an action targets, or null if it has no single target. */
@@ -74,7 +77,7 @@ export function withTargets(
   }
   const actions = targets.map((target) => {
     const action = step.actions.find((each) => targetOfAction(each) === target) ?? create(target)
-    // List the other nodes being drained, so that tasks are not moved to them.
+    // Each drain action lists the step's other nodes, so that tasks do not move to a node that is also draining.
     return action.kind === 'node.drain'
       ? { ...action, together: targets.filter((each) => each !== target) }
       : action
@@ -102,7 +105,7 @@ export function applyEditedActions(step: RuleStep, edited: readonly Action[]): R
   return toSteps(actions).map((each, index) => (index === 0 ? { ...each, key: step.key } : each))
 }
 
-/** Validates a step. The error key `target` refers to the field that lists its services or nodes. */
+/** Returns the step's errors by field. An error in the selection of services or nodes has the key `target`. */
 export function validateStep({ template, actions }: RuleStep): FieldErrors {
   if (actions.length === 0) return { target: `Choose a ${'service' in template ? 'service' : 'node'}.` }
   if ('nodes' in template && template.nodes?.length === 0) return { nodes: 'Choose a node.' }

@@ -10,21 +10,24 @@ import { errorData } from '../../api/followStream.ts'
 import { withoutPreconditions } from '../actions/withoutPreconditions.ts'
 import { useTrigger, type TriggerState } from './useTrigger.ts'
 
-/** Provided by the rule editor. If set, action dialogs pass their actions to this callback instead of running them. */
+/**
+ * The rule editor provides this callback when it opens an action dialog. The dialog then passes the edited
+ * actions to the callback instead of running them.
+ */
 export const ApplyToRule = createContext<((actions: readonly Action[]) => void) | null>(null)
 
 /** Replaces the name that an action's dialog proposes for a new rule. */
 export const RuleName = createContext<string | null>(null)
 
 export interface SaveAsRule {
-  /** Whether the dialog edits the actions of a rule. */
+  /** True if the dialog was opened from the rule editor to edit a rule's actions. */
   readonly isEditing: boolean
   /** Overrides the default name of the new rule. */
   readonly ruleName: string | null
   readonly trigger: TriggerState
   readonly busy: boolean
   readonly error: AppErrorData | null
-  /** @param name the rule's name, such as `Restart web` */
+  /** @param name The default name for the rule, such as `Restart web`. */
   readonly save: (name: string, actions: readonly [ActionInput, ...ActionInput[]]) => void
 }
 
@@ -51,7 +54,8 @@ export function useSaveAsRule(connectionId: string, onSaved: () => void): SaveAs
     busy: add.isPending,
     error: add.error === null ? null : errorData(add.error),
     save: (name, actions) => {
-      // Drop the `from` preconditions, because they may be outdated by the time the rule runs.
+      // An action's `from` field makes it fail if its target has changed since the dialog was opened. A rule
+      // runs much later, so remove that precondition.
       const ruleActions = withoutPreconditions(actions).map((each) => action.parse(each))
       if (apply !== null) return apply(ruleActions)
       const { when } = trigger

@@ -14,16 +14,16 @@ export interface TriggerValues {
   readonly text: string
   readonly timeZone: string
   readonly catchUp: boolean
-  /** The id of the alert rule. */
+  /** The ID of the alert rule that triggers the automation rule. */
   readonly alertRule: string | null
-  /** May be invalid while the user types. */
+  /** The autoscaling settings as entered, before validation. */
   readonly load: Omit<ByLoad, 'kind'>
 }
 
 export interface TriggerState {
   readonly values: TriggerValues
   readonly change: (changes: Partial<TriggerValues>) => void
-  /** Null while the input is invalid or not parsed yet. */
+  /** The trigger to save. Null if "Run now" is selected, or if the input is invalid or has not been parsed yet. */
   readonly when: AutomationRule['when'] | null
   /** The next run times, as ISO timestamps. */
   readonly next: readonly string[]
@@ -60,7 +60,8 @@ export function useTrigger(initial?: AutomationRule['when']): TriggerState {
     if (values.kind === 'alert')
       return values.alertRule === null ? null : { ...saved, kind: 'alert', rule: values.alertRule }
     const { catchUp } = values
-    // A saved schedule is not parsed again, so editing other fields cannot change its times.
+    // If the schedule text and time zone are unchanged, reuse the saved schedule instead of the parsed one. This
+    // guarantees that editing other fields does not change when the rule runs.
     if (saved?.kind === 'schedule' && values.text === saved.words && timeZone === saved.timeZone)
       return { ...saved, catchUp }
     return isParsed && 'cron' in schedule ? { ...saved, kind: 'schedule', ...schedule, catchUp } : null

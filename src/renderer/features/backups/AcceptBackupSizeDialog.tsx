@@ -1,5 +1,5 @@
-// Asks the user to confirm that an empty or unusually small backup is expected. After that, the retention policy
-// can delete the last full-size backup.
+// Asks the user to confirm that an empty or unusually small backup is expected. Until the user confirms, the
+// last full-size backup is protected from automatic deletion.
 import { useMutation } from '@tanstack/react-query'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import type { DataWithBackups } from '../../../shared/model/backupOverview.ts'

@@ -92,7 +92,7 @@ it.each([
   expect(inputsOf('actions.run')).toEqual([{ connectionId: 'c1', action }])
 })
 
-it('gives a rule retention and a restore test, and previews no deletion for it', async () => {
+it('saves a new rule with a retention policy and a restore test, and shows no deletions in its preview', async () => {
   const { inputsOf } = open('schedule')
   await press('Create rule')
   await waitFor(() =>

@@ -23,7 +23,7 @@ import { useBackups, useDemoDisabledReason } from './useBackups.ts'
 import classes from './Backups.module.css'
 
 export type BackupSelection =
-  /** An empty list means all data that is not excluded. */
+  /** An empty `sources` list selects every volume and database that is not excluded from backups by a label. */
   | { readonly kind: 'sources'; readonly sources: readonly DataSource[] }
   | { readonly kind: 'services'; readonly names: readonly string[] }
   | { readonly kind: 'stack'; readonly name: string }
@@ -79,7 +79,7 @@ const sourceLabel = (source: DataSource): string =>
   source.kind === 'volume' ? `${source.volume} on ${source.node}` : `${source.service} (database)`
 
 interface BackupValues {
-  /** Null until the user chooses a destination. */
+  /** The name of the backup destination that the user selected, or null to use the default destination. */
   readonly chosen: string | null
   readonly sources: readonly DataSource[]
   readonly stack: string | undefined
@@ -108,7 +108,8 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
       stack: initial?.stack,
       meanwhile: initial?.meanwhile ?? 'run',
       secretValues: initial?.secretValues ?? false,
-      // Editing a rule must not add images to its backups unless the user selects them.
+      // New backups include images by default. An existing rule, which already has a destination, includes them
+      // only if the user opts in.
       images: initial?.images ?? !initial?.destination,
       deletesOlder: false,
       copies: initial?.keep?.copies ?? 7,
@@ -126,8 +127,8 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
     if (selection.kind === 'sources') return selection.sources
     return (reading?.data ?? []).filter((each) => isSelected(selection, each)).map(({ source }) => source)
   }, [initial, sources, selection, reading])
-  // Some services have no data to back up. Pass them separately, so that the preview and the result still
-  // list them.
+  // Selected services without a volume or database add nothing to `sources`. They are passed separately, so
+  // that the preview and the result can report that they have no data to back up.
   const reportedServices = useMemo(() => {
     if (selection.kind !== 'services') return []
     const servicesWithData = new Set(
@@ -143,7 +144,8 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
   const defaultDestination =
     destinations.find(({ problem, copies: count }) => isAvailable(problem) && count > 0) ?? destinations[0]
   const destination = chosen ?? defaultDestination?.name ?? ''
-  // If the destinations could not be read, a rule keeps its options.
+  // If the destination could not be read, infer encryption from the rule being edited. Otherwise, the rule
+  // would lose the options that require encryption.
   const isEncrypted =
     destinations.find(({ name }) => name === destination)?.encrypted ??
     Boolean(initial?.secretValues || initial?.images)
@@ -175,13 +177,13 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
     }),
     [selection, selectedSources, reportedServices, destination, meanwhile, secretValues, images],
   )
-  // Omit `keep` when previewing a new rule, because the rule has no old backups to delete yet.
+  // Omit the retention policy (`keep`) when previewing a new rule, which has no old backups to delete yet.
   const actions = useMemo<readonly [ActionInput]>(
     () => [deletesOlder && !isRule ? { ...backup, keep } : backup],
     [backup, deletesOlder, isRule, keep],
   )
   const ruleAction = { ...initial, ...backup, ...(editing && { stack }), keep, testEveryDays: testInterval }
-  // A rule stays editable while its cluster is unreachable.
+  // When editing a rule, show the form even if loading failed, because the cluster may be unreachable.
   if (reading === null && (editing === undefined || error === null))
     return error === null ? (
       <LoadingRows label="Looking for data and destinations" rows={3} />
@@ -383,7 +385,8 @@ function RuleForm({
     retry: false,
     gcTime: 0,
   })
-  // A rule must stay editable while its cluster or destination is unreachable.
+  // A failed preview is only a warning, so that a rule can be edited while its cluster or backup destination
+  // is unreachable.
   const deletions =
     error === null
       ? data

@@ -1,5 +1,5 @@
-// Lists the newest definition (a backup of the configuration) for each cluster and stack. Each row shows
-// whether the backup is sufficient for a rebuild.
+// A "definition" is a backup of the configuration of a cluster or stack. This table lists the newest
+// definition of each cluster and stack, and shows whether it has everything that a restore needs.
 import { useCallback } from 'react'
 import type { Client } from '../../../shared/contract/index.ts'
 import type { DefinitionSummary } from '../../../shared/model/definitionManifest.ts'
@@ -20,7 +20,7 @@ interface Row extends DefinitionSummary {
   readonly paths: readonly string[]
 }
 
-/** A rebuilt cluster usually has the name of its predecessor. */
+/** A restored cluster usually has the same name as the original, so backups of other swarms are marked. */
 function DefinitionName({ cluster, stack, swarmId }: Row) {
   const isOwn = useClusterSelect(({ info }) => info?.swarmId ?? swarmId) === swarmId
   return `${stack === null ? '' : `${stack} in `}${cluster}${isOwn ? '' : ' (other swarm)'}`

@@ -1,4 +1,5 @@
-// Form for a backup destination: a folder, an SSH host or S3 storage. The destination is tested before it is saved.
+// A form for adding or editing a backup destination, which is a folder, an SSH host or S3 storage. The
+// destination is tested before it is saved.
 import { PasswordInput, SegmentedControl, Switch, TextInput } from '@mantine/core'
 import { destinationDraft } from '../../../shared/model/backupDestination.ts'
 import type { DestinationState } from '../../../shared/model/backupOverview.ts'
@@ -29,8 +30,8 @@ export interface DestinationFormProps {
   /** Null when adding a destination. */
   readonly destination: DestinationState | null
   /**
-   * True if the destination must already hold encrypted backups. The passphrase is checked against those
-   * backups, so the user does not have to enter it twice.
+   * True if the user is adding the destination in order to restore from it. The passphrase is then verified
+   * against the encrypted backups stored there, so the user does not have to enter it twice.
    */
   readonly isForRestore?: boolean
   readonly onSaved: (name: string) => void
@@ -102,7 +103,7 @@ export function DestinationForm({
     <form className={dialog.form} onSubmit={form.onSubmit(save)} noValidate>
       {isForRestore && (
         <p className={classes.intro}>
-          Enter the destination that holds the backups. You see a plan before the cluster changes.
+          Enter the destination that holds the backups. You can review the plan before the cluster is changed.
         </p>
       )}
       {isNew && (

@@ -43,7 +43,7 @@ interface RestoreValues {
 
 const keyOf = ({ destination, path }: BackupSummary): string => `${destination} ${path}`
 
-/** For example, `23dec`. */
+/** Formats a date like `23dec`, for use in the suggested name of a restored volume. */
 const formatDaySuffix = (iso: string): string =>
   new Date(iso)
     .toLocaleDateString('en-GB', { day: 'numeric', month: 'short' })
@@ -65,7 +65,8 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
   const act = useActionDialog(connectionId)
   const cluster = useLiveCluster(connectionId)?.get()
   const nodes = [...(cluster?.nodes ?? [])]
-  // Include services that have lost their data, such as after a node failure, because they need the restore.
+  // The services that use this data. The list includes services that have lost access to the data, for example
+  // after a node failure, because those services need the restore.
   const dependentServices = (cluster?.services ?? []).filter((service) =>
     data.services.includes(service.name),
   )
@@ -177,7 +178,7 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
                 The current data is not touched.{' '}
                 {isShare
                   ? 'The new volume is on one node’s disk, not on the network share.'
-                  : 'Services can move to the new volume.'}
+                  : 'You can switch services to the new volume.'}
               </small>
             </div>
           </label>
@@ -215,7 +216,7 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
                 {state === 'unreached'
                   ? `${data.node ?? backup.node} cannot be reached.`
                   : isUsed
-                    ? `Replaces the current data of ${services}. The earlier data is kept in ${isShare ? 'a hidden folder on the share' : 'another volume'}.`
+                    ? `Replaces the current data of ${services}. The replaced data is kept in ${isShare ? 'a hidden folder on the share' : 'another volume'}.`
                     : 'No service in this cluster currently uses this data.'}
               </small>
             </div>

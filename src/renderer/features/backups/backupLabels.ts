@@ -25,7 +25,7 @@ export const getDataStatus = ({
   cluster,
 }: Pick<DataWithBackups, 'state' | 'cluster'>): LabeledStatus =>
   cluster === null ? states[state] : OTHER_SWARM
-/** Most urgent first. */
+/** The status labels in sort order, most urgent first. */
 export const stateOrder = [...Object.values(states), OTHER_SWARM].map(({ word }) => word)
 
 /** Returns null for an untested backup with no known problems. */
@@ -52,7 +52,7 @@ const kinds: Readonly<Record<DataKind, string>> = {
   mongodb: 'MongoDB',
   redis: 'Redis',
 }
-/** For example, `Volume on node4` or `PostgreSQL 17`. */
+/** Describes the type of the backed-up data, such as `Volume on node4` or `PostgreSQL 17`. */
 export function formatDataKind({ kind, node, image, version, share }: DataWithBackups): string {
   if (typeof share === 'string') return `Share ${share}`
   if (kind === 'volume') return node === null ? kinds.volume : `Volume on ${node}`

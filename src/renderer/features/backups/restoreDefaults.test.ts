@@ -20,8 +20,8 @@ const node = (hostname: string, more: Parameters<typeof sampleNode>[0] = {}) =>
 const running = sampleService({ desired: 1, running: 1 })
 const down = sampleService({ desired: 1, running: 0, constraints: ['node.hostname==node2'] })
 
-describe('the restore dialog defaults to', () => {
-  it('the newest backup that is not known to be bad, even if an older one was tested', () => {
+describe('the restore dialog defaults', () => {
+  it('select the newest backup without known problems, even if an older backup was tested', () => {
     const copies = [
       backup('missing', { fileProblem: 'missing' }),
       backup('failed', { tested: { at, passed: false, detail: '' } }),
@@ -32,12 +32,12 @@ describe('the restore dialog defaults to', () => {
     expect(restoreDefaults({ ...data, copies }, [], []).backup?.path).toBe('untested')
   })
 
-  it('the data’s own node and no move while the service runs', () => {
+  it('select the node that holds the data, and do not move a running service', () => {
     const nodes = [node('node1'), node('node2')]
     expect(restoreDefaults(data, [running], nodes)).toMatchObject({ node: 'node2', move: false })
   })
 
-  it('an active worker and a move if the node is lost', () => {
+  it('select an active worker and move the service if the original node is lost', () => {
     const nodes = [
       node('node1', { role: 'manager' }),
       node('node2', { state: 'down' }),
@@ -48,6 +48,6 @@ describe('the restore dialog defaults to', () => {
     expect(restoreDefaults(lost, [down], nodes)).toMatchObject({ node: 'node4', move: true })
   })
 
-  it('no move away from a share', () =>
+  it('do not move a service whose data is on a network share', () =>
     expect(restoreDefaults({ ...data, share: 'nas:/data' }, [down], []).move).toBe(false))
 })

@@ -7,12 +7,11 @@ import type { Service } from '../../../shared/model/service.ts'
 
 interface RestoreDefaults {
   readonly backup: BackupSummary | undefined
-  /** A hostname. */
+  /** The hostname of the node to restore to. */
   readonly node: string | undefined
   readonly move: boolean
 }
 
-/** @param users the services that use the data */
 export function restoreDefaults(
   data: Pick<DataWithBackups, 'copies' | 'node' | 'state' | 'share' | 'cluster'>,
   users: readonly Service[],
@@ -23,7 +22,8 @@ export function restoreDefaults(
     copies.find((each) => isUsable(each) && each.undersized !== true) ?? copies.find(isUsable) ?? copies[0]
   const origin = data.node ?? backup?.node
   const constraints = users.flatMap((service) => service.constraints)
-  // Ranking criteria, most important first. Prefer workers, because the service will be pinned to the node.
+  // Criteria for choosing the target node, most important first. Workers rank above managers, because a
+  // placement constraint will keep the service on the chosen node.
   const rank = (node: SwarmNode): readonly number[] => [
     Number(node.availability === 'active'),
     Number(node.hostname === origin),
@@ -39,7 +39,8 @@ export function restoreDefaults(
   const isDown = users.every(
     ({ desired, running, withoutData }) => desired > 0 && (running === 0 || withoutData.length > 0),
   )
-  // Do not move services by default if their data is on a network share or the backup is from another swarm.
+  // By default, services do not switch to the restored volume if their data is on a network share, or if the
+  // backup comes from another swarm.
   const mayMove = users.length > 0 && (data.share ?? null) === null && data.cluster === null
   return { backup, node: best?.node.hostname, move: mayMove && isDown }
 }

@@ -1,4 +1,4 @@
-// Loads a cluster's data and backups, and refreshes them every minute.
+// Loads a cluster's volumes and databases with their backups, and refreshes them every minute.
 import { useCallback } from 'react'
 import type { Client } from '../../../shared/contract/index.ts'
 import type { BackupOverview } from '../../../shared/model/backupOverview.ts'

@@ -142,7 +142,10 @@ interface SaveProgress {
   readonly total: number
 }
 
-/** Downloads the archive as a file. Throws `backup.damaged` if it is truncated and `cancelled` if aborted. */
+/**
+ * Downloads a Raft backup as a file. Throws `backup.damaged` if the download is incomplete, and `cancelled`
+ * if `signal` is aborted.
+ */
 async function saveBackup(
   client: Client,
   backup: Backup,

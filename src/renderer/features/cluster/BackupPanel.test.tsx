@@ -42,7 +42,7 @@ const openMenu = async (name: string) => {
 }
 
 describe('the backup age', () => {
-  it('is a warning after a week, shown above the backup list', async () => {
+  it('is shown above the backup list and becomes a warning after a week', async () => {
     renderPanel()
     expect(await screen.findByText('9 d old')).toBeVisible()
     expect(screen.getByText(/The Raft state was last backed up/)).toHaveTextContent('9 d ago')
@@ -87,7 +87,7 @@ describe('creating a backup', () => {
     )
   })
 
-  it('requires consent for the only manager', async () => {
+  it('requires explicit confirmation if the swarm has only one manager', async () => {
     const view = renderPanel({ snapshot: { nodes: oneManager } })
     expect(await screen.findByText(/This node is the only manager/)).toBeVisible()
     await userEvent.click(screen.getByRole('button', { name: 'Back up now…' }))

@@ -164,7 +164,7 @@ interface CaRotationProps {
 
 const MAX_NAMED_NODES = 4
 
-/** Renders only during a rotation, including one started outside Swarmdeck. */
+/** Shows the progress of a CA rotation, even if it was started outside Swarmdeck. Otherwise renders nothing. */
 function CaRotation({ connectionId, rotating, rows }: CaRotationProps) {
   const nodesById = useClusterSelect((state) => state.nodesById)
   const operation = useSwarmOperations(connectionId).find(

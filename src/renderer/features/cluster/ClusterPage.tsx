@@ -99,8 +99,8 @@ export function ClusterPage() {
   )
 }
 
-// After a restore, Docker may still direct joining managers to a manager's old address. This notice warns
-// about that and offers a fix.
+// After a swarm is restored, Docker may still give new managers the old address of the restored manager.
+// This notice explains the risk and offers to update the address.
 
 function OldAddressNotice({
   old: { nodeId, name, told: recordedAddress, now: currentAddress },

@@ -1,4 +1,5 @@
-// Shows a masked join command for each role, and links to the setup wizard.
+// Shows the `docker swarm join` commands for workers and managers with masked tokens, and links to the setup
+// wizard.
 import { ActionIcon, Button } from '@mantine/core'
 import { IconEye, IconEyeOff, IconRotateClockwise2 } from '@tabler/icons-react'
 import { useEffect, useRef, useState } from 'react'
@@ -88,7 +89,7 @@ export function JoinPanel({ connectionId, details }: JoinPanelProps) {
 
 export const toleratedFailures = (managers: number): number => Math.floor((managers - 1) / 2)
 
-/** `1st`, `2nd`, `3rd`, `4th`, `11th`. */
+/** Formats a number as an English ordinal, such as `1st`, `2nd` or `11th`. */
 export function ordinal(count: number): string {
   const tens = count % 100
   const suffix =
@@ -104,7 +105,7 @@ export function ordinal(count: number): string {
   return `${count}${suffix}`
 }
 
-/** Describes how one more manager affects fault tolerance. Empty if the count is unknown. */
+/** Describes how adding a manager affects fault tolerance. Returns an empty string until managers have loaded. */
 export function describeExtraManager(managers: number): string {
   if (managers < 1) return ''
   const next = managers + 1
@@ -121,7 +122,7 @@ interface JoinCommandProps {
   readonly connectionId: string
   readonly role: JoinRole
   readonly description: string
-  /** For example, `SWMTKN-1-3p9k…x7q2`. */
+  /** The join token with its middle removed, such as `SWMTKN-1-3p9k…x7q2`. */
   readonly masked: string
   readonly joinAddress: string
 }

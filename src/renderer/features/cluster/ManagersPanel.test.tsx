@@ -68,7 +68,7 @@ it('shows the latency and zone columns only if they have values', async () => {
   expect(row('node3').getByText('fra-n3')).toBeVisible()
 })
 
-it('counts nodes by Docker version and names the outliers', async () => {
+it('counts nodes by Docker version and names the nodes that run a less common version', async () => {
   renderCluster(<EnginesPanel />, {
     snapshot: { nodes: [...threeManagers, node({ id: 'n4', hostname: 'node4', engineVersion: '27.0.1' })] },
   })

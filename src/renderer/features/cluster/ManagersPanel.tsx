@@ -142,7 +142,7 @@ export interface ManagerRow {
 /** Node labels that specify a zone, in order of precedence. */
 const zoneLabels = ['zone', 'az', 'availability-zone', 'topology.kubernetes.io/zone', 'rack', 'region']
 
-/** @param links node connections by node ID, or null while loading */
+/** @param links Swarmdeck's connection to each node, keyed by node ID. Null while loading. */
 export function managerRows(
   nodes: readonly SwarmNode[],
   links: ReadonlyMap<string, NodeLink> | null,

@@ -35,7 +35,7 @@ async function edit(extra: FakeHandlers = {}, overrides = {}) {
   return { drawn: view, dialog, type, confirm }
 }
 
-it('shows the settings with units and marks those fixed at init', async () => {
+it('shows the settings with units and marks those that only swarm init can set', async () => {
   renderPanel(
     {},
     { settings: settings({ taskHistory: -1 }), defaultAddressPool: ['10.20.0.0/16'], dataPathPort: 0 },

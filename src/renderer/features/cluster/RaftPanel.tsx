@@ -1,4 +1,4 @@
-// Shows the swarm's editable settings and those that were fixed at creation.
+// Shows the swarm's Raft and scheduling settings, including those that cannot change after `docker swarm init`.
 import { Button } from '@mantine/core'
 import type { SwarmDetails } from '../../../shared/model/swarm.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'

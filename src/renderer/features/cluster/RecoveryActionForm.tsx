@@ -1,4 +1,5 @@
-// Confirms a recovery action with an optional advertise address and unlock key. The key is never cached.
+// The confirmation form for a swarm recovery action. The user can enter an advertise address and an unlock
+// key. The unlock key is never stored in the query cache.
 import { PasswordInput, TextInput } from '@mantine/core'
 import type { ReactNode } from 'react'
 import type { Operation } from '../../../shared/model/operation.ts'
@@ -14,9 +15,9 @@ export interface RecoveryActionFormProps {
   readonly base: Readonly<Record<string, string>>
   readonly control: DialogControl
   readonly confirm: string
-  /** Shown as the placeholder. Empty if unknown. */
+  /** The placeholder for the advertise address field. Empty if the node's address is unknown. */
   readonly defaultAddress: string
-  /** The description of the key field. Null hides the field. */
+  /** Help text for the unlock key field. If null, the field is hidden. */
   readonly keyNote: string | null
   readonly onAccepted?: (operations: readonly Operation[]) => void
   readonly children?: ReactNode
@@ -45,7 +46,7 @@ export function RecoveryActionForm(props: RecoveryActionFormProps) {
     >
       <TextInput
         label="Advertise address"
-        description="Other nodes connect to this address. If empty, Swarmdeck uses the previous address, or the node's current address if that is unavailable."
+        description="Other nodes connect to this address. Leave empty to reuse the previous address. If the previous address is unavailable, the node's current address is used."
         placeholder={defaultAddress}
         {...form.text('advertiseAddr')}
         {...monoText}

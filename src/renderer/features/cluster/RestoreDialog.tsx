@@ -1,4 +1,4 @@
-// Lets the user choose a backup, then previews and confirms the restore.
+// Lets the user choose a Raft backup, then previews and confirms restoring the swarm from it.
 import { Button, Radio } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
@@ -103,7 +103,7 @@ function BackupPicker({ backups, isRefreshing, onRefresh, onChoose, onClose }: B
       <ImportHint isRefreshing={isRefreshing} onRefresh={onRefresh} />
       <div className={classes.foot}>
         <span className={classes.note}>You can review the changes in the next step.</span>
-        {/* Takes over focus from the Cancel button that was shown while loading. */}
+        {/* The focused Cancel button of the loading state has just unmounted, so focus this button instead. */}
         <Button variant="default" size="md" onClick={onClose} autoFocus>
           Cancel
         </Button>
@@ -154,7 +154,7 @@ function ConfirmRestore({ connectionId, backup, control, onBack }: ConfirmRestor
       defaultAddress={backup.nodeAddress}
       keyNote={
         backup.autolock
-          ? 'Autolock was on. Enter the key from when the backup was made, or leave empty to use the saved key.'
+          ? 'Autolock was on. Enter the unlock key that was valid when the backup was made, or leave empty to use the saved key.'
           : null
       }
     >

@@ -1,4 +1,5 @@
-// Edits the swarm settings. The original values are sent too, so that only the changes are applied.
+// Edits the swarm settings. The action includes the original values, so that the main process can tell which
+// settings the user changed and apply only those.
 import { ActionIcon, Textarea, TextInput, NumberInput, Select } from '@mantine/core'
 import { IconTrash } from '@tabler/icons-react'
 import { useState } from 'react'
@@ -100,7 +101,7 @@ export function SettingsDialog({ connectionId, from: initial, control }: Setting
   )
 }
 
-// External CAs sign node certificates instead of the swarm's built-in CA.
+// If external CAs are configured, they sign the node certificates. Otherwise, the swarm's built-in CA does.
 
 interface ExternalCasProps {
   readonly cas: readonly CaForm[]

@@ -1,4 +1,5 @@
-// Shows the unlock key and offers to save it in Swarmdeck. The key is discarded when the dialog closes.
+// Shows the swarm's unlock key and offers to save it in Swarmdeck. The renderer does not retain the key after
+// the dialog closes.
 import { Button, Checkbox } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useEffect, useState } from 'react'
@@ -17,11 +18,11 @@ import classes from './Cluster.module.css'
 export interface UnlockKeyProps {
   readonly connectionId: string
   readonly onClose: () => void
-  /** If true, the user must confirm that the key is stored before closing. */
+  /** True for a newly generated key. The user must confirm that they stored it before the dialog can close. */
   readonly isNew?: boolean
   /**
-   * The ID of the setup that created the swarm. If no manager returns the unlock key, the key that the setup
-   * saved is shown.
+   * The ID of the setup wizard run that created the swarm. If no manager can provide the unlock key, the
+   * dialog shows the key that the wizard saved.
    */
   readonly setupId?: string
 }
@@ -129,10 +130,10 @@ function SaveKeyCheckbox({ connectionId }: { readonly connectionId: string }) {
 interface KeyOrError {
   readonly key: string | null
   readonly error: AppErrorData | null
-  /** True if the key came from the setup instead of a manager. */
+  /** True if this is the key that the setup wizard saved, because no manager could provide the current key. */
   readonly isFromSetup?: boolean
 }
-/** Uses component state, so that the key never enters the query cache. */
+/** Loads the unlock key into component state. It avoids `useQuery`, so that the key is never cached. */
 function useUnlockKey(connectionId: string, setupId: string | undefined): KeyOrError {
   const client = useClient()
   const [result, setResult] = useState<KeyOrError>({ key: null, error: null })
@@ -162,7 +163,10 @@ async function readKey(
   }
 }
 
-/** Reads the key saved by the setup wizard. Returns an empty string on failure, so that the manager's error is shown. */
+/**
+ * Reads the unlock key that the setup wizard saved. This is only a fallback, so a failure returns an empty
+ * string and the caller shows the original error from the manager.
+ */
 async function readSetupKey(client: Client, setupId: string, signal: AbortSignal): Promise<string> {
   try {
     return (await client.setup.unlockKey({ id: setupId }, { signal })).key

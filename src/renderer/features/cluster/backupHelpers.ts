@@ -1,4 +1,4 @@
-// Helpers for the backup panel: the backup's age and the best manager to back up.
+// Helpers for backups of the swarm's Raft state: formatting, and choosing the manager to back up.
 import { byName } from '../../../shared/text/naturalSort.ts'
 import { majority } from '../../../shared/swarm/majority.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -8,10 +8,10 @@ import type { LabeledStatus } from '../../ui/status.ts'
 import { formatAge } from '../../ui/format.ts'
 
 const DAY_MS = 86_400_000
-/** Older backups are shown with a warning. */
+/** If the latest backup is older than this, its age is shown as a warning. */
 const STALE_AFTER_MS = 7 * DAY_MS
 
-/** For example, `None yet`, `2 h old` or `9 d old`. */
+/** Describes the age of the latest backup, such as `None yet`, `2 h old` or `9 d old`. */
 export function backupAge(last: Backup | null, now: number): LabeledStatus {
   if (last === null) return { status: 'warn', word: 'None yet' }
   const age = formatAge(last.at, now)
@@ -30,9 +30,9 @@ export interface BackupChoice {
 }
 
 /**
- * Sorts managers by suitability for a backup. A backup stops Docker for a few seconds, so the best manager is
- * neither the leader nor the connected node. It should also be reachable and allow root access.
- * @param links node connections by node ID. Untested ones are assumed to work.
+ * Sorts managers by suitability for a backup, best first. The manager must be reachable and allow root access.
+ * A backup stops Docker for a few seconds, so the leader and the node that Swarmdeck connects to rank lower.
+ * @param links Swarmdeck's connection to each node, by node ID. Untested connections are assumed to work.
  */
 export function backupChoices(
   nodes: readonly SwarmNode[],
@@ -87,17 +87,17 @@ export function describeBackupQuorum(
       }
 }
 
-/** For example, `prod-eu-node3-2026-11-20-1404.tar.gz`. Valid on every OS. */
+/** Builds a file name that is valid on every OS, such as `prod-eu-node3-2026-11-20-1404.tar.gz`. */
 export function backupFileName({ connectionName, node, at }: Backup): string {
   const stamp = at.slice(0, 16).replace('T', '-').replace(':', '')
   const name = `${connectionName}-${node}-${stamp}`.replaceAll(/[^\p{L}\p{N}._-]+/gu, '-')
   return `${name}.tar.gz`
 }
 
-/** For example, ` · Engine 28.5.2`. Empty for an imported backup, whose version is unknown. */
+/** Returns a suffix such as ` · Engine 28.5.2`. Imported backups have no known version and get no suffix. */
 export const formatEngineVersion = ({ engineVersion }: Pick<Backup, 'engineVersion'>): string =>
   engineVersion === '' ? '' : ` · Engine ${engineVersion}`
 
-/** Uses the path separator of the computer that runs Swarmdeck. */
+/** Returns the path of the backups folder. It uses a backslash if `dataDir` is a Windows path. */
 export const backupFolder = (dataDir: string): string =>
   `${dataDir}${dataDir.includes('\\') ? '\\' : '/'}backups`

@@ -22,8 +22,8 @@ const OVERDUE_SECONDS = 14 * DAY_SECONDS
 const OVERDUE_FRACTION = 0.2
 
 /**
- * Returns the certificates, sorted by hostname. A renewal is overdue if the remaining time is under both
- * 14 days and 20% of the lifetime. The percentage avoids false warnings for short-lived certificates.
+ * Returns one row per certificate, sorted by hostname. A renewal counts as overdue if less than 14 days and
+ * less than 20% of the lifetime remain. Without the 20% rule, short-lived certificates would always be overdue.
  */
 export function certificateRows(
   certificates: readonly NodeCertificate[],
@@ -79,7 +79,7 @@ export function soonestFirst(rows: readonly CertificateRow[], limit: number): re
   return [...rows].sort((a, b) => (a.secondsLeft ?? Infinity) - (b.secondsLeft ?? Infinity)).slice(0, limit)
 }
 
-/** These errors count as the same reason, because their messages differ only in the node name. */
+/** Both codes mean that Swarmdeck has no shell on a node, so they count as one error even if the messages differ. */
 const noAccessCodes: ReadonlySet<string> = new Set(['nodeLink.none', 'host.noShell'])
 
 /** Returns the first error if all rows failed for the same reason, and otherwise null. */

@@ -18,7 +18,7 @@ const now = Date.parse('2026-06-01T00:00:00.000Z')
 const DAY_MS = 86_400_000
 const at = (days: number): string => new Date(now + days * DAY_MS).toISOString()
 
-describe('one more manager', () => {
+describe('advice on adding a manager', () => {
   it.each([
     [1, 'a 2nd manager adds no fault tolerance, so aim for 3'],
     [2, 'with a 3rd manager, 1 can fail'],
@@ -98,18 +98,18 @@ describe('certificates', () => {
   const create = (hostname: string, from: number, until: number) =>
     certificate({ nodeId: hostname, hostname, from: at(from), until: at(until) })
 
-  it('are late with less than 14 of 90 days left', () => {
+  it('are overdue for renewal with less than 14 of 90 days left', () => {
     const rows = certificateRows([create('a', -77, 13), create('b', -75, 15)], now)
     expect(rows.map((row) => row.isLate)).toEqual([true, false])
   })
 
-  it('are not late just because their lifetime is short', () => {
+  it('are not overdue for renewal just because their lifetime is short', () => {
     const [row] = certificateRows([create('a', -1, 6)], now)
     expect(row?.isLate).toBe(false)
     expect(row?.share).toBeCloseTo(6 / 7)
   })
 
-  it('are late and labeled as expired after their expiry date', () => {
+  it('are overdue and labeled as expired after their expiry date', () => {
     const [row] = certificateRows([create('a', -91, -1)], now)
     expect(row).toMatchObject({ isLate: true, share: 0 })
     expect(formatTimeLeft(row?.secondsLeft ?? 1)).toBe('expired')
@@ -124,7 +124,7 @@ describe('certificates', () => {
     expect(soonestFirst(rows, 2).map((row) => row.hostname)).toEqual(['node2', 'node10'])
   })
 
-  it('share a reason only if all failed with the same error', () => {
+  it('report a common error only if reading them all failed in the same way', () => {
     const error = { code: 'nodeLink.none' as const, message: 'No way.', hint: 'Give one.', retryable: false }
     const unknown = (hostname: string) =>
       certificate({ nodeId: hostname, hostname, from: null, until: null, error })
@@ -142,7 +142,7 @@ describe('certificates', () => {
   })
 })
 
-describe('engines', () => {
+describe('Docker versions', () => {
   it('are counted and sorted numerically, newest first', () => {
     const create = (id: string, engineVersion: string) => node({ id, hostname: id, engineVersion })
     expect(

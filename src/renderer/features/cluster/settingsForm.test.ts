@@ -40,7 +40,7 @@ describe('the settings form', () => {
     expect(readSettings(form, from)).toEqual({ errors: { [path]: reason } })
   })
 
-  it('reports an external CA without https on its own row', () => {
+  it('shows an error in the row of an external CA whose URL is not HTTPS', () => {
     const form = {
       ...settingsFormOf(from),
       externalCas: [

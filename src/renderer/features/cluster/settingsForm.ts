@@ -13,7 +13,7 @@ export interface CaForm {
   readonly key: string
 }
 
-/** NumberInput gives a string while the input is not a valid number. */
+/** Numeric fields can hold strings, because NumberInput returns a string if its text is not a valid number. */
 export interface SettingsForm {
   readonly taskHistory: string | number
   readonly heartbeatSeconds: string | number
@@ -41,7 +41,7 @@ export function settingsFormOf(settings: SwarmSettings): SettingsForm {
   }
 }
 
-/** The largest unit that gives a whole number. */
+/** Returns the largest unit in which the lifetime is a whole number. */
 export const pickLifetimeUnit = (seconds: number): LifetimeUnit =>
   lifetimeUnits.findLast((unit) => seconds % unitSeconds[unit] === 0) ?? 'minutes'
 

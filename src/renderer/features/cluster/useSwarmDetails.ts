@@ -1,4 +1,5 @@
-// Loads the swarm's settings, CA and masked tokens. Polls them, and reloads when a swarm operation changes state.
+// Loads the swarm's settings, CA and masked join tokens. The data is polled, and is also reloaded when a swarm
+// operation starts or finishes.
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useEffect, useState } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
@@ -15,7 +16,7 @@ export interface SwarmDetailsState {
   readonly retry: () => void
 }
 
-/** No event reports a settings change, so polling is required. */
+/** Docker emits no event when the swarm settings change, so they must be polled. */
 const POLL_INTERVAL_MS = 10_000
 const ROTATION_POLL_INTERVAL_MS = 2_000
 
@@ -27,7 +28,8 @@ export function useSwarmDetails(connectionId: string): SwarmDetailsState {
       state.data?.ca.rotating === true ? ROTATION_POLL_INTERVAL_MS : POLL_INTERVAL_MS,
   })
   useRefetchOnOperation(connectionId)
-  // Remember the last error. TanStack Query clears it during a refetch, which takes 20 s if there is no leader.
+  // TanStack Query clears the error during a refetch, which takes 20 s if the swarm has no leader. Store the
+  // last error so that it stays visible during that time.
   const [lastError, setLastError] = useState<unknown>(null)
   if (result.error !== null && result.error !== lastError) setLastError(result.error)
   if (result.isSuccess && lastError !== null) setLastError(null)
@@ -38,7 +40,7 @@ export function useSwarmDetails(connectionId: string): SwarmDetailsState {
   }
 }
 
-/** Newest first. */
+/** Returns the cluster's `swarm.*` operations, newest first. */
 export function useSwarmOperations(connectionId: string): readonly Operation[] {
   return useOperations().filter(
     (each) => each.connectionId === connectionId && each.action.kind.startsWith('swarm.'),

@@ -8,7 +8,7 @@ export interface AuthPromptFieldsProps {
   readonly answers: readonly string[]
   readonly onChange: (answers: readonly string[]) => void
   readonly autoFocus?: boolean
-  /** Handles Enter instead of submitting the surrounding form. */
+  /** If set, pressing Enter calls this function instead of submitting the surrounding form. */
   readonly onEnter?: () => void
 }
 

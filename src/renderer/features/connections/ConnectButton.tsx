@@ -1,4 +1,4 @@
-// Starts connecting. The connection's status shows the progress and the result.
+// Connects to a cluster. The button has no loading state, because the connection status shows the progress.
 import { Button } from '@mantine/core'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { notifyError } from './notifyError.ts'

@@ -1,4 +1,4 @@
-// Renders the connection dialogs, one at a time. Any component can open them through the context.
+// Renders the connection dialogs, one at a time. Components open them with `useConnectionDialogs`.
 import { Modal, PasswordInput } from '@mantine/core'
 import { useMutation } from '@tanstack/react-query'
 import { useState, useMemo, type ReactNode } from 'react'
@@ -86,7 +86,10 @@ interface SecretPromptQueueProps {
   readonly onDone: (connectionId: string) => void
 }
 
-/** Prompts for missing secrets one at a time, then shows any interactive server prompts. */
+/**
+ * Prompts for each connection's missing password or passphrase, one at a time. After that, it shows any
+ * keyboard-interactive prompts from SSH servers.
+ */
 function SecretPromptQueue({ connectionIds, onDone }: SecretPromptQueueProps) {
   const { list } = useConnections()
   const next = list?.find(
@@ -100,7 +103,10 @@ function SecretPromptQueue({ connectionIds, onDone }: SecretPromptQueueProps) {
   return <ConnectionPromptDialog key={id} kind="secret" connectionId={id} onClose={() => onDone(id)} />
 }
 
-/** Prompts for the input that a failed connection needs. Closes when that input is no longer needed. */
+/**
+ * Asks for the input that a failed connection needs: a password, a private key or host key verification.
+ * Renders nothing once the connection is no longer in the failed state.
+ */
 function ConnectionPromptDialog({ kind, connectionId, onClose }: ConnectionPromptDialogProps) {
   const { list } = useConnections()
   const saved = list?.find((each) => each.connection.id === connectionId)
@@ -175,7 +181,8 @@ interface ErrorDialogProps {
   readonly onClose: () => void
 }
 
-// Lets the user choose a key if the server disconnected before all keys were tried.
+// SSH servers limit authentication attempts, and may disconnect before all private keys have been tried. This
+// dialog lets the user choose the right key.
 
 function KeyDialog({ connection, error, onClose }: ErrorDialogProps) {
   const client = useClient()
@@ -253,14 +260,14 @@ function SecretDialog({ connection, error, onClose }: ErrorDialogProps) {
   )
 }
 
-/** Formats the target or jump host, for example `deploy@10.20.0.11`. */
+/** Formats an SSH host like `deploy@10.20.0.11`. Hop 0 is the target host, and jump hosts start at 1. */
 function formatHop({ endpoint }: Connection, hop: number): string {
   if (endpoint.kind !== 'ssh') return 'this connection'
   const machine = hop === 0 ? endpoint : endpoint.jump[hop - 1]
   return machine === undefined ? 'this connection' : `${machine.user}@${machine.host}`
 }
 
-// Keyboard-interactive SSH authentication.
+// The state of a connection whose SSH server is waiting for keyboard-interactive input, such as a one-time code.
 
 type PromptState = Extract<LinkState, { state: 'asking' }>
 

@@ -1,5 +1,5 @@
-// Buttons that fix a failed connection: verify the key, enter a secret, retry or edit. None of them bypasses a
-// changed or revoked host key.
+// Buttons for fixing a failed connection: verify the host key, enter a password, retry or edit the connection.
+// There is deliberately no button to accept a changed or revoked host key.
 import { Button } from '@mantine/core'
 import type { AppErrorData, ErrorCode } from '../../../shared/errors.ts'
 import type { Connection } from '../../../shared/model/connection.ts'

@@ -1,4 +1,4 @@
-// Address and authentication fields for one SSH hop: the target or a jump host.
+// Address and authentication fields for one SSH hop. A hop is either the target host or a jump host.
 import { PasswordInput, Select, TextInput } from '@mantine/core'
 import type { FieldErrors } from '../../ui/form/validation.ts'
 import { expandHop, type AuthKind, type HopForm } from './connectionForm.ts'
@@ -14,7 +14,7 @@ export interface HopFieldsProps {
   /** Whether a password or passphrase is already saved. If so, leaving the field empty keeps the saved value. */
   readonly secretKnown: boolean
   readonly autoFocus?: boolean
-  /** Set to false to hide the Host field, when several hosts share the credentials. */
+  /** Set to false to hide the Host field, for example if the credentials apply to several hosts. */
   readonly withHost?: boolean
   /** Receives the jump hosts from a pasted ssh command. Omit if the form does not support them. */
   readonly onJump?: (jump: readonly HopForm[], hop: HopForm) => void
@@ -55,8 +55,8 @@ export function HopFields({
     set(user === undefined || rest === undefined ? { host } : { user, host: rest })
   }
   /**
-   * Splits the address into separate fields on blur. This is skipped if it would change the username or jump
-   * hosts, because the layout could shift during the user's click.
+   * Splits the address into separate fields on blur, unless that would change the username or jump hosts.
+   * Those changes can add or remove fields, which would move the control that the user is clicking.
    */
   const onHostBlur = () => {
     const parsed = expandHop(hop)

@@ -1,5 +1,5 @@
-// Warns about a changed host key. The dialog deliberately has no override, so the user must edit
-// known_hosts manually.
+// Warns that a server's SSH host key has changed. There is deliberately no button to accept the new key, so
+// the user must edit known_hosts manually.
 import { Button } from '@mantine/core'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { Connection } from '../../../shared/model/connection.ts'

@@ -12,8 +12,8 @@ import classes from './HostKeyComparison.module.css'
 export interface KeyToCompare {
   readonly key: HostKeyDetails
   /**
-   * The text next to the address, usually the host's name. For a jump host, it is the number of hosts behind
-   * it. May be empty.
+   * Optional text to show next to the address, usually the host's name. For a jump host, the text says how
+   * many hosts are reached through it.
    */
   readonly label: string
 }

@@ -1,4 +1,4 @@
-// The list of jump hosts, in order, each with its own credentials.
+// Edits the ordered list of SSH jump hosts. Each jump host has separate credentials.
 import { ActionIcon, Tooltip } from '@mantine/core'
 import { IconX } from '@tabler/icons-react'
 import { AddButton } from '../../ui/AddButton.tsx'

@@ -20,7 +20,7 @@ export interface VerifyHostKeyDialogProps {
   readonly name: string
   readonly hostKey: HostKeyDetails
   readonly onClose: () => void
-  /** Called after the key is saved. Saved connections retry automatically. */
+  /** Called after the host key is saved. A saved connection does not need this, as it reconnects automatically. */
   readonly onTrusted?: () => void
 }
 

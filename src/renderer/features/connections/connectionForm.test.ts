@@ -67,7 +67,7 @@ describe('an ssh address', () => {
     })
   })
 
-  test('sends an entered secret, and null to keep the saved one', () => {
+  test('sends the entered secret, or null if the saved secret should be kept', () => {
     const auth = (secret: string) => readForm(ssh({ target: { ...ssh().target, auth: 'password', secret } }))
     expect(auth('')).toMatchObject({ draft: { endpoint: { auth: { kind: 'password', password: null } } } })
     expect(auth('s3cret')).toMatchObject({ draft: { endpoint: { auth: { password: 's3cret' } } } })
@@ -78,7 +78,7 @@ describe('an ssh address', () => {
     expect(Object.keys(errorsOf(ssh({ jump })))).toEqual(['jump.1.host', 'jump.1.user'])
   })
 
-  test('keeps the pinned key only if the host is unchanged', () => {
+  test('keeps the trusted host key only if the host is unchanged', () => {
     const hostKey = 'SHA256:q7Vn0c3MTz9LxR4aYw2Ke8HdPf6UjB1sGoN5mEi7Ck4'
     const existing: Endpoint = {
       kind: 'ssh',
@@ -96,7 +96,7 @@ describe('an ssh address', () => {
   })
 })
 
-test('a TLS address needs a CA, and either both or neither of certificate and key', () => {
+test('a TLS address requires a CA, and accepts a client certificate and key only as a pair', () => {
   const missing = (files: Partial<ConnectionForm>) =>
     Object.keys(errorsOf({ ...emptyForm(), kind: 'tls', tlsHost: 'node1', ...files }))
   expect(missing({})).toEqual(['ca'])

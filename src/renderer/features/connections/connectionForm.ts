@@ -1,4 +1,4 @@
-// Converts between the connection form and a connection draft, and maps errors to fields.
+// Converts between the connection form's values and a `ConnectionDraft`, and maps validation errors to fields.
 import { assertNever } from '../../../shared/errors.ts'
 import { parseAddress, parseTarget, type ParsedHop } from '../../../shared/network/sshAddress.ts'
 import {
@@ -68,7 +68,7 @@ export const emptyForm = (): ConnectionForm => ({
   certKey: '',
 })
 
-/** A hop, and the jump hosts that lead to it. */
+/** An SSH host, together with the jump hosts that were parsed from its address field. */
 interface ExpandedHop {
   readonly hop: HopForm
   readonly jump: readonly HopForm[]
@@ -166,8 +166,8 @@ export function formOf(saved: Pick<Connection, 'name' | 'readOnly' | 'endpoint'>
 }
 
 /**
- * Returns the connection draft or the field errors. When a connection is edited, each SSH hop keeps its
- * pinned host key from `existing`, unless its host or port changed.
+ * Validates the form and returns either a connection draft or field errors. When editing a connection, pass
+ * its endpoint as `existing`. Each SSH host then keeps its trusted host key, unless its address or port changed.
  */
 export function readForm(
   input: ConnectionForm,
@@ -267,7 +267,7 @@ function authOf(hop: HopForm): unknown {
   return assertNever(hop.auth)
 }
 
-/** Accepts only digits, so `22x`, `1e3` and an empty field give NaN. */
+/** Parses a port number strictly. Returns NaN for input such as `22x`, `1e3` or an empty string. */
 const portOf = (text: string): number => (/^\d+$/.test(text.trim()) ? Number(text.trim()) : Number.NaN)
 
 function hopForm(hop: {

@@ -9,7 +9,7 @@ const states: Readonly<Partial<Record<ErrorCode, string>>> = {
   'swarm.noQuorum': 'cannot reach the other managers',
 }
 
-/** For example `node1 is not responding; connected through node2`. */
+/** Explains why Swarmdeck uses another manager, such as `node1 is not responding; connected through node2`. */
 export function describeFailover({ from, to, answers, error }: Failover): string {
   if (error === null) return `${from} is responding again; still connected through ${to}`
   const reason = answers ? (states[error.code] ?? 'is not ready') : 'is not responding'

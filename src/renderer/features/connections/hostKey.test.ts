@@ -16,7 +16,7 @@ test('derives the key file from the key type', () => {
 })
 
 describe('pasted text', () => {
-  test('matches as ssh-keygen output, bare or in groups', () => {
+  test('matches as ssh-keygen output, as a plain fingerprint or split into groups', () => {
     expect(compare(`256 ${shown} root@fra-mgr-1 (ED25519)`).outcome).toBe('agrees')
     expect(compare(shown.slice(7)).outcome).toBe('agrees')
     expect(compare(fingerprintGroups(shown).join('  ')).outcome).toBe('agrees')

@@ -7,8 +7,8 @@ export type Comparison =
   | { readonly outcome: 'unreadable' }
   | { readonly outcome: 'agrees' }
   /**
-   * The fingerprints differ, which may indicate a man-in-the-middle attack. The pasted key's type is the
-   * same or unknown.
+   * The fingerprints differ, which may indicate a man-in-the-middle attack. This outcome applies if the pasted
+   * text names the same key type as the server's key, or names no type.
    */
   | { readonly outcome: 'differs'; readonly pasted: string }
   /** The pasted fingerprint is for another key type, so the two cannot be compared. */
@@ -19,7 +19,7 @@ export function fingerprintGroups(fingerprint: string): readonly string[] {
   return stripFingerprint(fingerprint).match(/.{1,4}/g) ?? []
 }
 
-/** The type as ssh-keygen prints it, such as `ED25519` for `ssh-ed25519`. */
+/** Returns the key type as ssh-keygen prints it, such as `ED25519` for `ssh-ed25519`. */
 export function keyKind(algorithm: string): string {
   if (algorithm.includes('ed25519')) return 'ED25519'
   if (algorithm.includes('ecdsa')) return 'ECDSA'
@@ -32,7 +32,7 @@ export function keyFile(algorithm: string): string {
   return `/etc/ssh/ssh_host_${keyKind(algorithm).toLowerCase()}_key.pub`
 }
 
-/** Accepts one or more lines of `ssh-keygen -lf` output, or a bare fingerprint. */
+/** `pasted` can be one or more lines of `ssh-keygen -lf` output, or just a fingerprint. */
 export function compareFingerprint(fingerprint: string, algorithm: string, pasted: string): Comparison {
   const text = pasted.trim()
   if (text === '') return { outcome: 'empty' }

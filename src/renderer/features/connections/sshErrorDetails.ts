@@ -8,10 +8,10 @@ const hostKeyDetails = z.object({
   /** The jump host through which this address is reached. */
   gate: z.string().optional(),
   fingerprint: z.string(),
-  /** `ssh-ed25519 AAAA…` */
+  /** The public host key, such as `ssh-ed25519 AAAA…`. */
   key: z.string(),
   keyType: z.string(),
-  /** Lines of known_hosts with a different key, such as `~/.ssh/known_hosts:12`. */
+  /** The known_hosts entries that list a different key for this host, such as `~/.ssh/known_hosts:12`. */
   places: z.array(z.string()).default([]),
 })
 export type HostKeyDetails = z.infer<typeof hostKeyDetails>
@@ -24,7 +24,7 @@ export function hostKeyOf(error: AppErrorData): HostKeyDetails | null {
 
 const hopDetails = z.object({ hop: z.number().int().min(0) })
 
-/** The hop that failed: 0 is the target, and jump hosts start at 1. */
+/** Returns the index of the SSH host that failed: 0 is the target host, and jump hosts start at 1. */
 export function hopOf(error: AppErrorData): number {
   const parsed = hopDetails.safeParse(error.details)
   return parsed.success ? parsed.data.hop : 0
@@ -32,7 +32,7 @@ export function hopOf(error: AppErrorData): number {
 
 const keysDetails = z.object({ keys: z.number() })
 
-/** Whether the server disconnected before all keys were tried, so the user has to choose one. */
+/** Whether the SSH server disconnected before all private keys were tried. The user must then choose a key. */
 export const needsKeyChoice = (error: AppErrorData): boolean =>
   error.code === 'ssh.authFailed' && keysDetails.safeParse(error.details).success
 

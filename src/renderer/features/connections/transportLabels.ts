@@ -9,9 +9,9 @@ export const transportLabels: Readonly<Record<LinkVia, string>> = {
   demo: 'in the demo',
 }
 
-/** The UI shows these transports next to the address, because they are unusual. */
+/** Transports that are used if the Docker socket cannot be forwarded. The cluster header names only these. */
 const fallbackTransports: ReadonlySet<LinkVia> = new Set<LinkVia>(['ssh-dial-stdio', 'ssh-sudo-dial-stdio'])
 
-/** Returns null for a regular transport. */
+/** Returns the label of a `docker system dial-stdio` transport, or null for any other transport. */
 export const describeFallbackTransport = (via: LinkVia): string | null =>
   fallbackTransports.has(via) ? transportLabels[via] : null

@@ -47,7 +47,7 @@ interface AddDatabaseDialogProps {
 
 interface Form extends Pick<Access, 'passwordAs'> {
   readonly name: string
-  /** The following fields are undefined until the user overrides the default. */
+  /** `image`, `node` and `prefix` are undefined until the user overrides their defaults. */
   readonly image?: string
   readonly node?: string
   readonly prefix?: string
@@ -85,7 +85,8 @@ function AddDatabaseDialog({ app, engine, control }: AddDatabaseDialogProps) {
   const prefix = values.prefix ?? findFreeName(engines[engine].prefix, engine.toUpperCase(), '_', isTaken)
   const freeBytesByNode = useFreeDisk()
   const candidates = sortNodesByFreeSpace(nodes, freeBytesByNode)
-  // Stop updating the default node once all nodes have metrics, so that it does not change while the user edits the form.
+  // The default node is the one with the most free disk space. Lock in that choice once all nodes have
+  // reported metrics, so that it does not change while the user fills in the form.
   const [defaultNodeId, setDefaultNodeId] = useState<string | undefined>()
   if (
     defaultNodeId === undefined &&

@@ -1,4 +1,4 @@
-// Attaches a database to an app, or changes its connection variables.
+// Attaches a database to an app, or changes the environment variables that the app uses to connect to it.
 import type { AppDatabase } from '../../../shared/databases/databaseRecord.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'

@@ -24,7 +24,7 @@ import { useBackups } from '../backups/useBackups.ts'
 import classes from './Databases.module.css'
 
 export interface DatabaseBackups {
-  /** Null if the database is not listed. Undefined while loading. */
+  /** The database's entry in the backup overview. Undefined while loading, and null if it has no entry. */
   readonly data: DataWithBackups | null | undefined
   /**
    * The database's backup rule, or null if it has none. Undefined while loading, or if the database is

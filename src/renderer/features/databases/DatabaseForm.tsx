@@ -10,7 +10,10 @@ import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { validateAction } from '../actions/validateAction.ts'
 import classes from './Databases.module.css'
 
-/** `true` highlights the field without a message, because the notice below the form explains the error. */
+/**
+ * Error messages by field. A value of `true` highlights the field without a message. This is used if the
+ * notice below the form already explains the error.
+ */
 type FieldErrorStates = Readonly<Record<string, string | true>>
 
 interface DatabaseFormProps {

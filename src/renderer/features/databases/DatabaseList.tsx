@@ -38,7 +38,7 @@ interface ListProps {
   readonly databases: readonly AppDatabase[]
 }
 
-/** Omits the backup details for stack-scoped tokens, which cannot read backups. */
+/** Omits the backup details if the user's token is limited to certain stacks, as it cannot read backups. */
 export const DatabaseList = ({ databases }: ListProps) =>
   useStacksBlock() === null ? (
     <WithBackups databases={databases} />
@@ -172,7 +172,7 @@ function Database({ database, backups }: DatabaseProps) {
   )
 }
 
-/** The password can be copied, but is never displayed. */
+/** Shows the database URL with a masked password. The copy button copies the unmasked URL. */
 function Connection({ database, app }: { readonly database: AppDatabase; readonly app: Service }) {
   const connectionId = useConnectionId()
   const blocked = useBlocked('cluster')

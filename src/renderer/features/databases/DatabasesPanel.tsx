@@ -79,7 +79,7 @@ export function DatabasesPanel({ app }: { readonly app: string }) {
   )
 }
 
-/** Shown on the database's service page, which remains available after its app is removed. */
+/** Shows a database on its service's page, so that the user can still manage it after its app is removed. */
 export function DatabaseOfService({ service }: { readonly service: Service }) {
   const record = readDatabaseRecord(service.labels)
   return (

@@ -1,5 +1,5 @@
-// An image change is rejected if it would change a database's major version. This button then opens the
-// upgrade dialog.
+// Swarmdeck rejects an image update that would change a database's major version. This button appears with
+// that error and opens the upgrade dialog.
 import { Button } from '@mantine/core'
 import { z } from 'zod'
 import { readDatabaseRecord } from '../../../shared/databases/databaseRecord.ts'

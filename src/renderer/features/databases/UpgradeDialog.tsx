@@ -1,4 +1,4 @@
-// Upgrades a database to a new major version. Defaults to the newest version that can load its data.
+// Upgrades a database to a new major version. It preselects the newest version that can import the current data.
 import { Autocomplete } from '@mantine/core'
 import { upgradeImages, findUpgradeProblem } from '../../../shared/databases/databaseEngines.ts'
 import type { AppDatabase } from '../../../shared/databases/databaseRecord.ts'
@@ -8,7 +8,7 @@ import { useFormState } from '../../ui/form/useFormState.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import { DatabaseForm } from './DatabaseForm.tsx'
 
-/** @param initialImage an image that the user entered in another dialog */
+/** @param initialImage The image to prefill, if the user already entered one in another dialog. */
 export const openUpgrade = (connectionId: string, database: AppDatabase, initialImage?: string): void =>
   openDialog(
     'Upgrade database',

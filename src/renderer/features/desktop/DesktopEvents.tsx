@@ -55,8 +55,8 @@ export function DesktopEvents() {
 }
 
 /**
- * Prevents Alt shortcuts from focusing the menu bar. Electron does not see keys that the page handles. It
- * can therefore mistake a shortcut such as Alt+Left or Alt+B for Alt alone. The menu bar would then
+ * Prevents Alt shortcuts from focusing the menu bar. Electron does not see keys that the page handles, so a
+ * shortcut such as Alt+Left looks like a press of Alt alone. That would focus the menu bar, which would then
  * capture the next keystrokes.
  */
 function keepFocusAfterAltShortcuts(): () => void {
@@ -72,12 +72,13 @@ function keepFocusAfterAltShortcuts(): () => void {
   return () => stop.abort()
 }
 
-/** Commands navigate through the router, so a form with unsaved changes can block them. */
+/** Runs native menu commands. They use the router, so that a form with unsaved changes can block navigation. */
 function useMenuCommands(): (command: EventOf<'menu'>['command']) => void {
   const navigate = useNavigate()
   const setup = useStartSetup()
   const host = useActiveHost()
-  // Null while the window is connecting to an always-on host, because no pages or dialogs are mounted yet.
+  // Null while the window is connecting to a remote Swarmdeck server (the always-on host), because no pages or
+  // dialogs are mounted yet.
   const dialogs = useContext(ConnectionDialogsContext)
   return (command) => {
     if (dialogs === null) {

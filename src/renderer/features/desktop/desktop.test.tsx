@@ -14,7 +14,7 @@ import { PathInput } from '../../ui/PathInput.tsx'
 import { DesktopEvents } from './DesktopEvents.tsx'
 import { DesktopPanel, DesktopSupportButtons } from './DesktopSettings.tsx'
 
-describe('events from the shell', () => {
+describe('events from the Electron shell', () => {
   const receive = (...events: DesktopEvent[]) =>
     renderCluster(<DesktopEvents />, { isDesktop: true, answers: { 'desktop.events': () => events } })
 
@@ -36,7 +36,7 @@ describe('events from the shell', () => {
     expect(await screen.findByRole('dialog')).toHaveTextContent('Local socket')
   })
 
-  it('leaves the release of Alt to the menu bar only if no other key was pressed', () => {
+  it('lets Alt focus the menu bar only if no other key was pressed with it', () => {
     receive()
     const reachesMenuBar = (...keys: string[]) => {
       for (const key of keys) fireEvent.keyDown(document.body, { key, altKey: true })
@@ -45,7 +45,7 @@ describe('events from the shell', () => {
     expect([reachesMenuBar('Alt', 'ArrowLeft'), reachesMenuBar('Alt')]).toEqual([false, true])
   })
 
-  it('offers the folder of a saved download, but not of a failed download', async () => {
+  it('offers "Show in folder" for a completed download, but not for a failed download', async () => {
     const page = receive(
       { kind: 'download', id: 'd1', fileName: 'db.log', outcome: 'failed' },
       { kind: 'download', id: 'd2', fileName: 'web.log', outcome: 'saved' },
@@ -56,7 +56,7 @@ describe('events from the shell', () => {
     expect(page.inputsOf('desktop.showDownload')).toEqual([{ id: 'd2' }])
   })
 
-  it('shows a refused notification, with the reason only if there is one', async () => {
+  it('shows an in-app notification if the system rejects one, including the reason if known', async () => {
     const refused = { kind: 'notificationRefused', body: '0 of 2 replicas', hint: 'Allow them.' } as const
     receive(
       { ...refused, title: 'web is down', reason: '' },
@@ -84,7 +84,7 @@ describe('PathInput', () => {
   }
   const browse = () => userEvent.click(screen.getByRole('button', { name: 'Browse…' }))
 
-  it('takes the chosen path, and keeps it if the chooser is canceled', async () => {
+  it('uses the path from the file picker, and keeps the current path if the picker is canceled', async () => {
     const choosePath = vi.fn<() => string | null>(() => null).mockReturnValueOnce('C:\\keys\\prod')
     const page = renderCluster(<KeyField />, {
       isDesktop: true,
@@ -100,7 +100,7 @@ describe('PathInput', () => {
     expect(screen.getByLabelText('Key')).toHaveValue('C:\\keys\\prod')
   })
 
-  it('opens the chooser while the computer is offline', async ({ onTestFinished }) => {
+  it('opens the file picker while the computer is offline', async ({ onTestFinished }) => {
     renderCluster(<KeyField />, { isDesktop: true, answers: { 'desktop.choosePath': () => '/keys/prod' } })
     window.dispatchEvent(new Event('offline'))
     onTestFinished(() => onlineManager.setOnline(true))

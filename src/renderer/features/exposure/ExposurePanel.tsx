@@ -1,5 +1,5 @@
-// Shows the full security review of what the cluster exposes. It lists open findings, unchecked nodes and
-// dismissed findings.
+// Shows the cluster's full security review: the problems found, the nodes that could not be checked, and the
+// problems that the user dismissed.
 import { Button, Group } from '@mantine/core'
 import { useDisclosure } from '@mantine/hooks'
 import type { ExposureReview } from '../../../shared/model/exposure.ts'

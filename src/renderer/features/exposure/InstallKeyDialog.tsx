@@ -8,7 +8,7 @@ import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import type { ActionDialogProps } from '../actions/useActionDialog.tsx'
 import { validateAction } from '../actions/validateAction.ts'
 
-/** The list is polled, so that a key appears as soon as the user creates it. */
+/** The list of SSH key files is polled, so that a key appears as soon as the user creates it. */
 const POLL_INTERVAL_MS = 3000
 const NO_KEY_MESSAGE = 'No key was found. Create one in a terminal: ssh-keygen -t ed25519'
 

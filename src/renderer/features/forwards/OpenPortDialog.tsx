@@ -33,8 +33,9 @@ export function openPortDialog(options: OpenPortOptions): void {
 }
 
 /**
- * If the window shows the always-on host, asks the user to switch to this computer first. Otherwise the port
- * would open on that host, where the user cannot reach it.
+ * If the window is connected to a remote Swarmdeck server (the always-on host), asks the user to switch to
+ * this computer first. Otherwise, the port would open on that server's loopback interface, which the user
+ * cannot reach.
  */
 function LocalOnlyPortForm(props: OpenPortOptions & { readonly onClose: () => void }) {
   const host = useActiveHost()
@@ -136,8 +137,8 @@ function ForwardResult({
   return (
     <div className={classes.opened}>
       <p>
-        Port {forward.port} of {forward.name} is open at <code>{address}</code> until you close it in the bar
-        at the bottom.
+        Port {forward.port} of {forward.name} is open at <code>{address}</code> until you close it in the
+        “Open ports” bar at the bottom of the window.
       </p>
       <div className={classes.buttons}>
         <CopyButton text={address} label="Copy the address" variant="text" />

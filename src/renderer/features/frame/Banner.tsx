@@ -7,7 +7,7 @@ import classes from './Banner.module.css'
 export interface BannerProps {
   readonly status: Status
   readonly children: ReactNode
-  /** The cause, shown on a single line. */
+  /** Secondary text, such as an error message. It is truncated to one line. */
   readonly detail?: string
   readonly actions?: ReactNode
 }

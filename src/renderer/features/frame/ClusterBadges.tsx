@@ -23,7 +23,7 @@ export function ReadOnlyBadge({ role }: Pick<Connection, 'role'>) {
   )
 }
 
-/** Renders nothing if the token has access to all stacks. */
+/** Indicates that the user's access token is limited to certain stacks. Otherwise renders nothing. */
 export function StackScopeBadge({ stacks }: Pick<Connection, 'stacks'>) {
   if (stacks === undefined) return null
   return (

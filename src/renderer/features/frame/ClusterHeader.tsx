@@ -15,15 +15,11 @@ import { SearchButton } from './SearchButton.tsx'
 import classes from './Header.module.css'
 
 export function ClusterHeader() {
-  const {
-    connection,
-    version,
-    detour: fallbackTransport,
-  } = useClusterSelect(
+  const { connection, version, fallbackTransport } = useClusterSelect(
     ({ connection, link, info }) => ({
       connection,
       version: link.state === 'connected' ? link.engineVersion : (info?.engineVersion ?? null),
-      detour: link.state === 'connected' ? describeFallbackTransport(link.via) : null,
+      fallbackTransport: link.state === 'connected' ? describeFallbackTransport(link.via) : null,
     }),
     shallowEqual,
   )

@@ -79,13 +79,13 @@ it('keeps the page visible during a temporary error and shows the error', () => 
   expect(screen.getByText('Docker did not respond.')).toBeInTheDocument()
 })
 
-it('replaces the page for a swarm state error', () => {
+it('replaces the page if the swarm itself has a problem', () => {
   show('swarm.none')
   expect(screen.queryByText('the page')).toBeNull()
   expect(screen.getByRole('heading', { name: 'This server is not in a swarm' })).toBeInTheDocument()
 })
 
-it('replaces the page for any error before the first snapshot', () => {
+it('replaces the page with any error that occurs before the cluster has loaded', () => {
   show('timeout', false)
   expect(screen.queryByText('the page')).toBeNull()
   expect(screen.getByText('Docker did not respond.')).toBeInTheDocument()

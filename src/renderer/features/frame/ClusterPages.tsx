@@ -34,7 +34,7 @@ function Pages({ store }: { readonly store: ClusterStore }) {
   const { pathname } = useLocation()
   const wire = useTransportStatus()
   const { connection, problem, synced, live } = state
-  // Tasks load slowly in a large swarm, so lists that do not need them are shown first.
+  // Tasks load slowly in a large swarm. The Services and Stacks pages can render before the tasks have loaded.
   const worksWithoutTasks = [address.services, address.stacks].some(
     (toPath) => toPath(connection.id) === pathname,
   )
@@ -43,8 +43,8 @@ function Pages({ store }: { readonly store: ClusterStore }) {
   const scope = pathname === address.stacks(connection.id) ? null : 'of your stacks'
   const isConnected = wire.state === 'open' && state.link.state === 'connected'
   if (!canOpenPage(connection, pathname)) return <StackAccessDenied connection={connection} />
-  // A `swarm.*` error replaces the page. Other errors may be temporary, so a page that has already loaded
-  // stays visible with a stale data warning.
+  // A `swarm.*` error, such as lost quorum, always replaces the page. Other errors may be temporary, so a page
+  // that has already loaded stays visible with a warning that its data is stale.
   if (problem !== null && isConnected && (!synced || problem.code.startsWith('swarm.'))) {
     return <ClusterProblem problem={problem} connection={connection} onRetry={() => store.restart()} />
   }

@@ -28,7 +28,8 @@ export function ClusterProblem({ problem, connection, onRetry }: ClusterProblemP
       return <LockedPage {...page} />
     case 'swarm.noQuorum':
       return <RecoveryView {...page} />
-    // This error also occurs if Docker cannot start swarm mode on a manager, which may require a restore.
+    // Docker also returns this generic error if it cannot start swarm mode on a manager. That may require a
+    // restore, so show the recovery view.
     case 'engine.failed':
       return <RecoveryView {...page} problem={problem} />
     default:

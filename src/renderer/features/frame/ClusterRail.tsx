@@ -78,8 +78,8 @@ function Badge({ saved, initials, isCurrent }: BadgeProps) {
 }
 
 /**
- * Three hexagons, one of them filled.
- * Decorative, so the surrounding link needs its own label. Uses the current text color.
+ * The Swarmdeck logo, drawn in the current text color. It is hidden from screen readers, so a link that
+ * contains it needs a label.
  */
 function Logo({ size }: { readonly size: number }) {
   return (

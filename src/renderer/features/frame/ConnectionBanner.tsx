@@ -107,8 +107,8 @@ export function ConnectionBanner({ state }: { readonly state: ClusterSnapshot })
 const needsUserAction = ({ code }: AppErrorData): boolean => code !== 'docker.notRunning'
 
 /**
- * Shown after Swarmdeck has failed over to another manager. It reports that the original manager is
- * reachable but needs attention, such as being unlocked or promoted.
+ * Shown after Swarmdeck has failed over to another manager. It reports that the original manager responds
+ * but cannot be used, for example because it is locked or was demoted.
  */
 function SavedManagerBanner({
   connectionId,

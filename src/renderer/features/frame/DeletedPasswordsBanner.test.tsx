@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { DeletedPasswordsBanner } from './DeletedPasswordsBanner.tsx'
 
-it('names the connections whose passwords were deleted, until that is dismissed', async () => {
+it('lists the connections whose passwords were deleted, until the user dismisses the banner', async () => {
   const info = {
     version: '1',
     host: 'desktop',

@@ -6,7 +6,10 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { appInfoQuery } from '../../api/queries.ts'
 import { Banner } from './Banner.tsx'
 
-/** Remembers that the user dismissed the banner, because the backend reports the deleted passwords until it restarts. */
+/**
+ * The sessionStorage key that records that the banner was dismissed. The backend reports the deleted
+ * passwords until it restarts, so the banner would otherwise reappear after every page reload.
+ */
 const DISMISSED_KEY = 'swarmdeck.deletedPasswords'
 
 export function DeletedPasswordsBanner() {

@@ -40,7 +40,7 @@ interface FrameLayoutProps {
 }
 
 /** Memoized, so that it does not rerender on every URL change, such as each keystroke in a filter. */
-const FrameLayout = memo(function Parts({ connectionId, isSetup }: FrameLayoutProps) {
+const FrameLayout = memo(function FrameLayout({ connectionId, isSetup }: FrameLayoutProps) {
   const wire = useTransportStatus()
   const host = useActiveHost()
   if (host !== null && (wire.state === 'connecting' || wire.state === 'refused'))
@@ -130,7 +130,7 @@ function useScrollAndFocusRestoration() {
     const remember = () => void remembered.set(key, element.scrollTop)
     element.addEventListener('scroll', remember, { passive: true })
     return () => element.removeEventListener('scroll', remember)
-    // A change to the query string alone, such as a filter, is not a new page.
+    // Depend only on the path, so that changing the query string, such as a filter, does not reset the scroll.
     // oxlint-disable-next-line react/exhaustive-deps
   }, [pathname])
   useEffect(() => {

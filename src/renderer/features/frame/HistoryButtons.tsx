@@ -4,16 +4,19 @@ import { IconArrowLeft, IconArrowRight } from '@tabler/icons-react'
 import { useLocation, useNavigate } from 'react-router'
 import classes from './Header.module.css'
 
-/** Stores the highest history index of this tab across reloads, to decide whether Forward is enabled. */
+/**
+ * The sessionStorage key for the index of the last history entry. The History API does not reveal whether a
+ * forward entry exists, so the Forward button compares this index with the current one.
+ */
 const MAX_INDEX_KEY = 'swarmdeck.furthest'
 
 export function HistoryButtons() {
   const navigate = useNavigate()
-  // Rerender on every navigation. The router stores the index in the history state.
+  // Called only to rerender on every navigation, so that the history index is read again.
   useLocation()
   const position = historyPosition()
   const maxIndex = Number(sessionStorage.getItem(MAX_INDEX_KEY) ?? 0)
-  // A manually entered URL has no index, but there may still be earlier entries.
+  // If the user typed the URL, the entry has no history index, so fall back to the length of the history.
   const canGoBack = position === null ? window.history.length > 1 : position > 0
   const canGoForward = position !== null && position < maxIndex
   return (
@@ -32,7 +35,7 @@ export function HistoryButtons() {
   )
 }
 
-/** Saves the highest history index. Opening a new page resets it, because that discards the forward entries. */
+/** Saves the index of the last history entry. A push discards all forward entries, so it can lower the index. */
 export function rememberPosition(isPush: boolean): void {
   const position = historyPosition()
   if (position === null) return

@@ -1,4 +1,4 @@
-// One notice for all clusters that are unreachable because the computer has no network connection.
+// If this computer is offline, shows a single banner instead of a connection error for each cluster.
 import { isOffline } from '../../../shared/model/connectionStatus.ts'
 import { useConnections, useTransportStatus } from '../../api/cluster.ts'
 import { Banner } from './Banner.tsx'

@@ -99,7 +99,7 @@ function NavItemLink({ item, isNarrow }: { readonly item: NavItem; readonly isNa
       )}
     </NavLink>
   )
-  // Omit the tooltip entirely, because even a disabled tooltip is slow to render.
+  // A wide sidebar needs no tooltip. Omit it instead of disabling it, because even a disabled one renders slowly.
   if (!isNarrow) return link
   return (
     <Tooltip label={item.name} position="right">

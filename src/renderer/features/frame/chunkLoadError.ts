@@ -1,12 +1,12 @@
-// Recovers when a JavaScript chunk fails to load. This happens if Swarmdeck is updated while a page is
-// open. A network change can also cause it, because that aborts even requests to localhost. Browsers cache
-// the failure until the page is reloaded.
+// Reloads the page if a JavaScript chunk fails to load, because browsers cache the failure until then. A chunk
+// can fail if Swarmdeck is updated while a page is open. It can also fail after a network change, which aborts
+// all requests, even to localhost.
 
 /** Matches the messages of Chromium, Firefox and Safari, and Vite's message for stylesheets. */
 const chunkErrorPattern =
   /dynamically imported module|importing a module script failed|unable to preload css/i
 const STORAGE_KEY = 'swarmdeck.loadedAnewAt'
-/** If loading fails again within this time, the error is shown instead. */
+/** To prevent a reload loop, a second failure within this time shows the error instead of reloading. */
 const RELOAD_COOLDOWN_MS = 20_000
 
 interface Page extends Pick<Window, 'sessionStorage'> {

@@ -1,4 +1,4 @@
-// Previews the steps of creating the app, based on the current cluster state.
+// Lists the steps that Swarmdeck will take to create the app, based on the current cluster state.
 import type { AppErrorData } from '../../../../shared/errors.ts'
 import type { ActionPreview } from '../../../../shared/model/operation.ts'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
@@ -8,7 +8,7 @@ import { Panel } from '../../../ui/Panel.tsx'
 import classes from './NewApp.module.css'
 
 export interface DeployPreviewPanelProps {
-  /** Whether the form is complete enough for a preview. */
+  /** True once the form has enough valid input to request a preview. */
   readonly isKnown: boolean
   readonly preview: ActionPreview | null
   readonly error: AppErrorData | null

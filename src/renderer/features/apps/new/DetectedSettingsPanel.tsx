@@ -75,7 +75,7 @@ export function DetectedSettingsPanel({
               label="Type"
               data={appType.options.map((value) => ({ value, label: typeNames[value] }))}
               value={edits.type ?? plan.type}
-              // Changing the app type clears the overrides, because they are specific to the type.
+              // The version, port and commands depend on the app type, so changing the type resets them.
               onChange={(type) =>
                 onChange({
                   type: appType.parse(type),

@@ -1,4 +1,5 @@
-// A new app's domain or published port, with DNS and Traefik checks.
+// The form section for a new app's domain or published port. It also checks the DNS record and whether
+// Traefik is installed.
 import { NumberInput, Select, Switch, TextInput } from '@mantine/core'
 import { useDebouncedValue } from '@mantine/hooks'
 import { useQuery } from '@tanstack/react-query'
@@ -17,7 +18,7 @@ import type { Edits } from './newAppForm.ts'
 
 export interface DomainPanelProps {
   readonly domain: string
-  /** Undefined if the swarm has no Traefik. */
+  /** The swarm's Traefik service, or undefined if Traefik is not installed. */
   readonly traefik: Service | undefined
   /** The settings to use if Traefik has to be set up. */
   readonly proxy: ProxySettings
@@ -121,7 +122,10 @@ export function DomainPanel({ domain, traefik, proxy, edits, errors, onChange }:
   )
 }
 
-/** @param entry hostname of the node that accepts requests, or null if every node does */
+/**
+ * Shows whether the domain resolves to the swarm and, if it does not, which DNS record to create.
+ * @param entry The hostname of the node that accepts HTTP requests, or null if every node accepts them.
+ */
 export function DnsLine({ domain, entry }: { readonly domain: string; readonly entry: string | null }) {
   const { connection, nodes } = useCluster()
   const client = useClient()
@@ -132,7 +136,7 @@ export function DnsLine({ domain, entry }: { readonly domain: string; readonly e
     queryFn: ({ signal }) =>
       client.apps.dns({ connectionId: connection.id, domain: debouncedDomain }, { signal }),
     enabled: isDomain,
-    // Poll so that a newly created record shows up.
+    // Poll, so that the status updates after the user creates the DNS record.
     refetchInterval: 15_000,
     retry: false,
   }).data

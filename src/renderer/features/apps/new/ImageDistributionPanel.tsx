@@ -1,4 +1,4 @@
-// Selects a new app's build node and how its image is distributed.
+// The form section that selects which node builds a new app's image and how the other nodes get that image.
 import { Autocomplete, Radio, Select } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { Link } from 'react-router'

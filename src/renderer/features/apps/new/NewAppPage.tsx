@@ -74,8 +74,8 @@ export function NewAppPage() {
   const { plan, isPlanned, planError } = usePlan(found, edits)
   const saveOption = found === null ? null : getSaveDockerfileOption(found, refs, connection.demo)
   const saveDockerfile = saveOption?.disabledReason === null && edits.saveDockerfile === true
-  // An earlier attempt may have committed the generated Dockerfile to the repository. If so, clear the edits
-  // that the file already includes.
+  // An earlier deploy attempt may have committed the generated Dockerfile to the repository. The committed
+  // file already includes the user's build settings, so remove those settings from the form.
   if (found?.plan.type === 'dockerfile' && edits.saveDockerfile === true) setEdits(withoutDockerfile(edits))
 
   const traefik = services.find(({ image }) => isTraefik(image))
@@ -85,14 +85,15 @@ export function NewAppPage() {
   const proxySettings = getProxySettings(edits, managers)
   const proxy = traefik === undefined && domain !== '' ? proxySettings : null
   const proxyKey = JSON.stringify(proxy)
-  const { secretNames, makeSecrets } = useNewSecrets(name, plan, edits)
+  const { secretNames, createSecrets } = useNewSecrets(name, plan, edits)
   const create = useMutation({
     mutationFn: async (wanted: ActionInput) => {
-      await makeSecrets()
+      await createSecrets()
       return client.actions.run({ connectionId: connection.id, action: wanted })
     },
   })
-  // Skip the name conflict check after submitting, because the new service can appear before this page closes.
+  // Once the form is submitted, the app's service can appear before this page closes. This flag prevents that
+  // service from being reported as a name conflict.
   const isCreating = create.isPending || create.isSuccess
   const validated = useMemo(
     () =>
@@ -239,7 +240,7 @@ export function NewAppPage() {
   )
 }
 
-/** Returns the detected plan with the user's overrides applied. */
+/** Returns the build plan that was detected in the repository, with the user's overrides applied. */
 function usePlan(found: RepositoryInspection | null, edits: Edits) {
   const client = useClient()
   const overrides = toPlanOverrides(edits)
@@ -294,7 +295,7 @@ function useNewSecrets(app: string, plan: AppPlan | null, edits: Edits) {
       () => Object.fromEntries(wanted.map(({ variable, name }) => [variable, name])),
       [wanted],
     ),
-    makeSecrets: async () => {
+    createSecrets: async () => {
       for (const secret of wanted) {
         if (createdSecrets.includes(secret)) continue
         await client.actions.run({ connectionId: connection.id, action: createSecret(secret) })

@@ -64,7 +64,7 @@ export function RepositoryPanel({ source, onChange, repository }: RepositoryPane
             { group: 'Branches', items: [...branches] },
             { group: 'Tags', items: (refs?.tags ?? []).filter((tag) => !branches.includes(tag)) },
           ].filter(({ items }) => items.length > 0)}
-          // If the value is an exact match, show all options instead of filtering by it.
+          // Once a branch or tag is selected, turn off filtering so that the user can still pick another.
           {...(knownRefs.has(source.ref) ? { filter: ({ options }) => options } : {})}
           limit={200}
           value={source.ref}
@@ -143,7 +143,7 @@ function RepositoryStatus({ source, repository }: Omit<RepositoryPanelProps, 'on
     return (
       <AttentionNotice
         tone="hold"
-        title={`${compose} describes several services: a stack, not an app`}
+        title={`${compose} describes several services, so it must be deployed as a stack`}
         actions={
           <Button component={Link} to={address.stackFromGit(connectionId, source)} size="xs">
             Open as stack

@@ -158,8 +158,8 @@ function KindMenu({ variable, onChange }: VariableValueProps) {
         {kinds.map((each) => (
           <Menu.Item
             key={each}
-            // Clear the field when switching to or from an existing secret. For an existing secret, the field holds
-            // its name instead of a value.
+            // For an existing secret, the field holds the secret's name instead of a value. The text would be
+            // meaningless after a switch to or from that kind, so clear it.
             onClick={() =>
               onChange({
                 ...variable,

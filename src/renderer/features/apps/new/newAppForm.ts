@@ -14,12 +14,12 @@ import type { ProxySettings } from '../../../../shared/model/proxy.ts'
 import type { FieldErrors, Validated } from '../../../ui/form/validation.ts'
 import { validateAction } from '../../actions/validateAction.ts'
 
-/** A `newSecret` is created together with the app. */
+/** `secret` refers to an existing swarm secret. `newSecret` is a secret that is created with the app. */
 export type VariableKind = 'value' | 'secret' | 'newSecret'
 export interface Variable {
   readonly name: string
   readonly kind: VariableKind
-  /** For `secret`, this is the swarm secret's name. */
+  /** The variable's value or, if `kind` is `secret`, the name of the swarm secret. */
   readonly value: string
 }
 
@@ -43,19 +43,19 @@ interface Settings {
   readonly autoDeploy: boolean
   readonly domain: string
   readonly path: string
-  /** Used only without a domain. If empty, Docker assigns a port. */
+  /** Applies only if the app has no domain. If empty, Docker assigns a port. */
   readonly publishedPort: number | string
   /** The build node's ID. If empty, a node is chosen automatically. */
   readonly buildOn: string
   /**
-   * An external registry for the image. If null, the image is pushed to the swarm's registry. The fallback
-   * is to copy it to the nodes over SSH.
+   * An external registry for the image. If null, the image is pushed to the swarm's built-in registry. If the
+   * swarm has no registry, the image is copied to the nodes over SSH.
    */
   readonly registry: string | null
-  /** Edits to the variables from `.env.example`, by name. Null omits the variable. */
+  /** Edits to the variables detected in the repository, by name. Null means the user removed the variable. */
   readonly named: Readonly<Record<string, Variable | null>>
   readonly added: readonly Variable[]
-  /** Keyed by the secret IDs in the Dockerfile. */
+  /** Build secret values, keyed by the secret ID that the Dockerfile uses. */
   readonly buildSecrets: Readonly<Record<string, string>>
   readonly volumes: readonly VolumeRow[]
   /** Network names. */
@@ -118,7 +118,7 @@ function safeDecode(text: string): string {
   }
 }
 
-/** Whether the URL looks complete enough to be read automatically. */
+/** Whether the repository URL looks complete, so that the form can read the repository without a click. */
 export const isCompleteUrl = (url: string): boolean =>
   extractCredentials(url) === null &&
   (/^(?:https?|ssh|git):\/\/[^/\s]+\/[^\s]*[^/\s]$/i.test(url) ||
@@ -137,7 +137,7 @@ export function toPlanOverrides({ type, version, port, build, start }: Edits): A
   }
 }
 
-/** Returns the detected variables with edits applied, followed by the added ones. */
+/** Returns the detected variables with the user's edits, followed by the variables that the user added. */
 export const getVariables = (
   { variables }: Pick<AppPlan, 'variables'>,
   edits: Edits,
@@ -149,14 +149,14 @@ export const getVariables = (
   ...(edits.added ?? []),
 ]
 
-/** Defaults to one volume for each detected data folder. */
+/** Returns the volumes that the user entered. The default is one volume for each detected data folder. */
 export const getVolumes = (
   { data }: Pick<AppPlan, 'data'>,
   edits: Edits,
   app: string,
 ): readonly VolumeRow[] => edits.volumes ?? volumesFor(app, data?.paths ?? [])
 
-/** Follows the `_FILE` convention that official images use for secrets. */
+/** Names the variable that holds a secret's file path, using the `_FILE` suffix like official Docker images. */
 export const fileVariable = (name: string): string => `${name}_FILE`
 
 export interface NewAppInput {
@@ -181,8 +181,8 @@ export interface SaveDockerfileOption {
 }
 
 /**
- * Returns the option to save the generated Dockerfile. Returns null if the source already has a Dockerfile
- * or is not a Git repository.
+ * Returns the state of the "Save Dockerfile to the repository" switch. Returns null to hide the switch if the
+ * source already has a Dockerfile or is not a Git repository.
  */
 export function getSaveDockerfileOption(
   { plan, source }: InspectedSource,
@@ -197,7 +197,7 @@ export function getSaveDockerfileOption(
   return { disabledReason: isBranch ? null : `${source.ref} is not a branch` }
 }
 
-/** Drops the edits that are now part of the committed Dockerfile. */
+/** Clears the user's build settings. Call this after a Dockerfile that contains them has been committed. */
 export const withoutDockerfile = (edits: Edits): Edits => ({
   ...edits,
   type: undefined,
@@ -336,7 +336,7 @@ export function findFormProblem({
   return problem(`${labels[field] ?? 'Settings'}: ${reason.replace(/\.$/, '')}`)
 }
 
-/** Form labels, keyed by action field. */
+/** Maps each field of the deploy action to its label in the form, for use in validation messages. */
 const labels: Readonly<Record<string, string>> = {
   app: 'Name',
   port: 'Port',

@@ -15,12 +15,12 @@ export type RepositoryInspection = Awaited<ReturnType<Client['apps']['look']>> &
 }
 
 export interface Repository {
-  /** The last result, which is kept while the next one loads. */
+  /** The result of the last successful read. It stays available while the repository is read again. */
   readonly found: RepositoryInspection | null
   /** Whether `found` matches the current URL, branch and folder. */
   readonly isCurrent: boolean
   readonly isReading: boolean
-  /** Undefined until loaded. */
+  /** The repository's branches and tags, or undefined until they have loaded. */
   readonly refs: RepositoryRefs | undefined
   readonly error: AppErrorData | null
   readonly read: () => void
@@ -64,7 +64,7 @@ export function useRepository(source: AppSource): Repository {
   const refs = useQuery({
     queryKey: ['refs', url],
     queryFn: ({ signal }) => client.apps.refs({ url }, { signal }),
-    // Wait for a successful read, because the repository may need credentials first.
+    // The repository may need credentials, so list its branches only after it has been read successfully.
     enabled: found?.source.url === source.url,
     staleTime: 60_000,
     retry: false,

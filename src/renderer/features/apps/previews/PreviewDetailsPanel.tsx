@@ -17,7 +17,7 @@ import { StatusLabel } from '../../../ui/StatusLabel.tsx'
 import { ActionButton } from '../../actions/ActionButton.tsx'
 import classes from '../Apps.module.css'
 
-/** Rebuilds the latest commit with the current preview settings. */
+/** Returns the action that rebuilds a preview environment from its latest commit, with the current settings. */
 export const toRebuildAction = ({ of: app, branch, pullRequest }: PreviewMark): ActionInput => ({
   kind: 'app.preview',
   app,

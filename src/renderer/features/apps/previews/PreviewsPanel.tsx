@@ -39,7 +39,7 @@ interface PreviewsPanelProps {
   readonly service: Service
 }
 
-/** Lists the app's preview environments. If the app is itself a preview environment, shows its details instead. */
+/** Lists the app's preview environments. If the app is itself a preview, shows that preview's details. */
 export const PreviewsPanel = ({ app, service }: PreviewsPanelProps) =>
   app.preview === undefined ? (
     <Previews app={app} service={service} />
@@ -67,7 +67,8 @@ function Previews({ app, service }: PreviewsPanelProps) {
   })
   const builds = useAppBuilds()
   const wasBuilt = (name: string): boolean => builds.some((each) => each.app === name)
-  // The latest operation by target name. Used to list preview environments that have no service yet.
+  // A preview environment has no service until its first deploy succeeds, so it can only be found through its
+  // operations. This map holds the latest operation for each target name.
   const latestOperations = new Map(
     useOperations()
       .filter(

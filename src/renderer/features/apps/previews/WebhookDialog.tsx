@@ -43,8 +43,7 @@ export function useWebhookDisabledReason(): string | null {
   const { data } = useQuery(appInfoQuery(useClient()))
   const role = useRoleBlock()
   const hasFullAccess = useClusterSelect(({ connection }) => connection.stacks === undefined)
-  if (data?.host === 'desktop')
-    return 'Requires the browser host, because the desktop app cannot receive webhooks'
+  if (data?.host === 'desktop') return 'The desktop app cannot receive webhooks. Use the browser host instead'
   return role ?? (hasFullAccess ? null : allStacksRequiredMessage)
 }
 
@@ -138,7 +137,7 @@ function WebhookDialog({
     return (
       <ConfirmForm
         key="on"
-        intro="GitHub, GitLab or Gitea notifies this host after each push. Swarmdeck then checks the repository immediately for all apps, previews and stacks in this cluster that use it. A webhook only speeds up deploys that would happen within a minute anyway."
+        intro="GitHub, GitLab or Gitea notifies Swarmdeck after each push. Swarmdeck then immediately checks for new commits for every app, preview and stack in this cluster that uses the repository. Without a webhook, the same check runs once a minute."
         confirm="Turn on webhook"
         onConfirm={() => change.mutate('renew')}
         onClose={control.close}
@@ -221,7 +220,7 @@ function Secret({ secret }: { readonly secret: string }) {
   )
 }
 
-/** Saves on blur or Enter. */
+/** Edits the public address in the webhook URL. The value is saved on blur or when the user presses Enter. */
 function AddressField({
   connectionId,
   webhook,

@@ -26,7 +26,7 @@ export function MissingSecrets({ secrets, values, onChange }: MissingSecretsProp
             : 'Enter its current value.',
           /\s$/.test(value) && 'The trailing space or line break becomes part of the secret.',
         ]
-        // A password field would drop the line breaks of a pasted key or certificate.
+        // Use a textarea, because a password field would drop the line breaks of a pasted key or certificate.
         return (
           <Textarea
             key={name}

@@ -9,7 +9,7 @@ import classes from './Rebuild.module.css'
 interface NodeMappingProps {
   readonly connectionId: string
   readonly oldNodes: RebuildProposal['nodes']
-  /** Maps the key of an old node to the ID of a current node. */
+  /** Maps the `key` of each node in the backup to the ID of the node that replaces it in this cluster. */
   readonly mapping: ReadonlyMap<string, string>
   readonly onChange: (key: string, nodeId: string) => void
 }

@@ -6,8 +6,8 @@ import { openRebuild } from './openRebuild.tsx'
 import type { RebuildPreset } from './RebuildDialog.tsx'
 
 /**
- * A backup destination can hold the secrets of any cluster, so restoring requires the admin role for all
- * clusters.
+ * Returns the reason that the user cannot restore a cluster, or null if they can. Restoring requires the admin
+ * role for all clusters, because a backup destination can hold the secrets of any cluster.
  */
 export function useRebuildBlock(): string | null {
   const roleBlock = useGlobalRoleBlock()

@@ -69,7 +69,7 @@ it('proposes the newest usable backup of a whole cluster, and prefers the curren
   expect(proposeDefinition(definitions, 'staging', 'shop')?.path).toBe('prod/day1.json')
 })
 
-it('restores a stack with the displayed mapping once its secrets are entered', async () => {
+it('restores a stack with the displayed node mapping once its secrets are entered', async () => {
   const page = renderCluster(<RebuildDialog connectionId="c1" stack="shop" onClose={() => {}} />, { answers })
   await screen.findByText('The plan')
   const restore = screen.getByRole('button', { name: 'Restore' })

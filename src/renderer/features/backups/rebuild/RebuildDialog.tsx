@@ -37,7 +37,7 @@ interface RebuildDialogProps extends RebuildPreset {
   readonly onClose: () => void
 }
 
-/** Docker does not allow this character in a stack name. */
+/** The select value for the whole cluster. It cannot clash with a stack, because stack names cannot contain `*`. */
 const EVERYTHING = '*'
 
 export function RebuildDialog({ connectionId, stack, backup, onClose }: RebuildDialogProps) {
@@ -123,8 +123,8 @@ export function RebuildDialog({ connectionId, stack, backup, onClose }: RebuildD
           tone="warn"
           title={`${destination.name} has no backup that can recreate ${stack === undefined ? 'a cluster' : `stack ${stack}`}`}
         >
-          Services are saved when you back up a stack or all data to a destination with a passphrase. You can
-          restore individual volumes and databases on the Backups page.
+          A backup can recreate services only if it covers a stack or all data, and its destination has a
+          passphrase. You can restore individual volumes and databases on the Backups page.
         </AttentionNotice>
       )}
       {definition === undefined ? (
@@ -149,7 +149,8 @@ function useSources(connectionId: string) {
     queryKey: ['rebuildSources', connectionId],
     queryFn: async ({ signal }) => {
       const saved = await client.backups.destinations({ connectionId }, { signal })
-      // Each destination is listed separately, so that a failed listing is not mistaken for an empty destination.
+      // Request each destination's backups separately. In a combined list, a destination that could not be read
+      // would look like a destination without backups.
       const destinations = await Promise.all(
         saved.map((each) =>
           client.backups.definitions({ connectionId, destination: each.name }, { signal }).then(
@@ -160,7 +161,7 @@ function useSources(connectionId: string) {
       )
       return { destinations, definitions: destinations.flatMap(({ definitions }) => definitions) }
     },
-    // The proposed backup must not change while the user reads its plan.
+    // Never refetch automatically, because the preselected backup could change while the user reviews the plan.
     staleTime: 'static',
     gcTime: 0,
   })
@@ -207,7 +208,8 @@ function BackupFields({ stack: presetStack, offered, definition, onChoose, ...fo
         <StatusLabel status="warn">A newer backup exists: {formatDefinition(newer)}</StatusLabel>
       )}
       <RebuildForm
-        // Another swarm can use the same secret names for other values.
+        // Reset the entered secret values when the user picks a backup of another swarm. Secrets with the same
+        // name can have different values there.
         key={definition.swarmId}
         {...form}
         scope={stack === undefined ? { kind: 'cluster', ...source } : { kind: 'stack', ...source, stack }}

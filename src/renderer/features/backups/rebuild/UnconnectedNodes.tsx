@@ -1,5 +1,5 @@
-// Restoring data to a worker requires its host key and credentials. A new Swarmdeck installation may not
-// have them yet.
+// Warns about restore target nodes that Swarmdeck cannot connect to. Restoring data to a worker requires the
+// worker's SSH host key and credentials, which a new Swarmdeck installation may not have yet.
 import { ClusterContext, useLiveCluster } from '../../../api/cluster.ts'
 import { formatList } from '../../../ui/format.ts'
 import { StatusLabel } from '../../../ui/StatusLabel.tsx'

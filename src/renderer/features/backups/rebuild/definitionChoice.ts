@@ -1,4 +1,4 @@
-// Decides which backed-up cluster definitions the restore dialog lists, and which one it preselects.
+// Decides which configuration backups ("definitions") the restore dialog lists, and which one it preselects.
 import type { DefinitionSummary } from '../../../../shared/model/definitionManifest.ts'
 import { formatExact } from '../../../ui/format.ts'
 
@@ -6,9 +6,9 @@ export const containsStack = (definition: DefinitionSummary, stack: string | und
   stack === undefined || definition.stacks.includes(stack)
 
 /**
- * Proposes the newest readable definition. It prefers backups of the current swarm, because other clusters
- * may use the same destination and stack names. If no stack was requested, it prefers a whole cluster over
- * a single stack.
+ * Returns the configuration backup to preselect, which is the newest undamaged one. Backups of the current
+ * swarm are preferred, because other clusters may use the same destination and stack names. If `stack` is
+ * undefined, a backup of a whole cluster is preferred over a backup of a single stack.
  */
 export function proposeDefinition(
   definitions: readonly DefinitionSummary[],
@@ -27,7 +27,7 @@ export function formatDefinition({ createdAt, cluster, stack, fileProblem }: Def
   return `${formatExact(createdAt)} · ${subject}${fileProblem === undefined ? '' : ' (damaged)'}`
 }
 
-/** Finds a later definition of the same swarm that covers some of the services to restore. */
+/** Finds a backup of the same swarm that is newer than `chosen`. If `stack` is set, it must contain that stack. */
 export const findNewerDefinition = (
   definitions: readonly DefinitionSummary[],
   chosen: DefinitionSummary,

@@ -113,7 +113,7 @@ export function InitDialog({ connection, control }: InitDialogProps) {
   )
 }
 
-/** Used while the form is invalid. It is never previewed or run. */
+/** The form component requires an action even while the input is invalid. This one is never previewed or run. */
 const placeholder: ActionInput = { kind: 'swarm.init', advertiseAddr: '0.0.0.0' }
 
 export interface InitForm {
@@ -121,7 +121,7 @@ export interface InitForm {
   readonly listenAddr: string
   readonly dataPathAddr: string
   readonly dataPathPort: string | number
-  /** Separated by commas or spaces. */
+  /** Address pools in CIDR notation, separated by commas or spaces. */
   readonly pools: string
   readonly subnetSize: string | number
   readonly autolock: boolean
@@ -139,7 +139,7 @@ export const emptyInit: InitForm = {
   availability: 'active',
 }
 
-/** Empty fields use Docker's defaults. */
+/** Converts the form to a `swarm.init` action. Empty fields use Docker's defaults. */
 export function readInit(form: InitForm): Validated<ActionInput> {
   const pools = form.pools.split(/[\s,]+/).filter((each) => each !== '')
   const invalidPool = pools.find((each) => !/^[0-9a-f.:]+\/\d{1,3}$/i.test(each))

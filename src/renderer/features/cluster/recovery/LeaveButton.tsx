@@ -4,7 +4,7 @@ import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { useActionDialog } from '../../actions/useActionDialog.tsx'
 import { useBlockedWithoutSwarm } from '../../actions/useBlocked.ts'
 
-/** @param force required for managers, including locked ones */
+/** @param force Must be true for a manager, even a locked one, or Docker refuses to leave the swarm. */
 export function LeaveButton({ force }: { readonly force: boolean }) {
   const act = useActionDialog()
   const blocked = useBlockedWithoutSwarm()

@@ -32,8 +32,9 @@ export function LockedPage({ connection, onRefresh }: ProblemPageProps) {
         <div className={classes.form}>
           <p className={classes.description}>
             Get the key from any unlocked manager of this swarm: run “docker swarm unlock-key” or open its
-            Cluster page. If all managers are locked, the swarm state cannot be recovered, and backups also
-            need their original key. The only option then is to leave the swarm and start over.
+            Cluster page. If all managers are locked, the swarm state cannot be recovered. Restoring a backup
+            also requires the key that was valid when the backup was made. Without a key, leave the swarm and
+            start over.
           </p>
           <div className={classes.row}>
             <LeaveButton force />
@@ -44,7 +45,7 @@ export function LockedPage({ connection, onRefresh }: ProblemPageProps) {
   )
 }
 
-// The entered key is cleared as soon as it is accepted.
+// The form clears the unlock key after a successful submit, so that the key does not stay in the page.
 
 interface UnlockFormProps {
   readonly connectionId: string

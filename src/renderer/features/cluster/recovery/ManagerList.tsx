@@ -42,8 +42,8 @@ export function ManagerList({ connection, managers }: ManagerListProps) {
 }
 
 /**
- * Opens the saved connection to a manager. If there is none, it offers to change the current connection to
- * that manager's address. This avoids saving the same swarm twice.
+ * Opens the saved connection to a manager. If none is saved, the button opens the current connection for
+ * editing, prefilled with that manager's address. Adding a connection instead would list the swarm twice.
  */
 export function ConnectToManagerButton({
   connection,

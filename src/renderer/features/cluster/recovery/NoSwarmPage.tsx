@@ -182,7 +182,7 @@ export function JoinDialog({ connection, control }: JoinDialogProps) {
   )
 }
 
-/** Used while the form is invalid. It is never previewed or run. */
+/** The form component requires an action even while the input is invalid. This one is never previewed or run. */
 const placeholder: ActionInput = { kind: 'swarm.leave' }
 
 export interface JoinForm {
@@ -217,7 +217,8 @@ export function readJoin(form: JoinForm): Validated<ActionInput> {
     availability: form.availability,
     ...(form.advertiseAddr.trim() === '' ? {} : { advertiseAddr: form.advertiseAddr }),
   }
-  // Reject masked tokens here. The schema has to accept them, because operations store tokens in masked form.
+  // A masked token (`SWMTKN-1-…`) cannot be used to join. The action schema does not reject it, because the
+  // same schema parses stored operations, whose tokens are masked.
   if (form.joinToken.includes('…')) {
     return { errors: { joinToken: 'This token is masked. Paste the full token.' } }
   }

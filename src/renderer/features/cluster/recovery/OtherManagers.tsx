@@ -1,4 +1,4 @@
-// Offers the last known managers as alternatives when the connected one is not responding.
+// If the manager that Swarmdeck connects to is not responding, offers the swarm's other known managers.
 import { Button, Popover } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import type { Connection } from '../../../../shared/model/connection.ts'
@@ -15,7 +15,7 @@ interface OtherManagersProps {
 }
 type KnownManager = Pick<ManagerDiagnosis, 'nodeId' | 'name' | 'address'>
 
-/** The full-page variant. Renders nothing if no other manager is known. */
+/** Lists the other managers in a panel. Renders nothing if no other manager is known. */
 export function OtherManagers({ connection }: OtherManagersProps) {
   const managers = useOtherManagers(connection)
   if (managers.length === 0) return null
@@ -26,7 +26,7 @@ export function OtherManagers({ connection }: OtherManagersProps) {
   )
 }
 
-/** The compact variant, for banners. */
+/** Lists the other managers in a popover, for use in banners. */
 export function OtherManagersButton({ connection }: OtherManagersProps) {
   const managers = useOtherManagers(connection)
   if (managers.length === 0) return null

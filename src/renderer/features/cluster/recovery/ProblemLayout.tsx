@@ -13,7 +13,7 @@ export interface ProblemLayoutProps {
   readonly status: Status
   readonly title: string
   readonly description: ReactNode
-  /** The button shows a spinner until this resolves. */
+  /** Called by the "Check again" button, which shows a spinner until the returned promise resolves. */
   readonly onRefresh: () => Promise<void> | void
   readonly children: ReactNode
 }

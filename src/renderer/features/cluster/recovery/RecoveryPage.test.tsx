@@ -50,7 +50,7 @@ it('shows a manager with unknown status as unreachable only if quorum is lost', 
   expect(await screen.findByRole('img', { name: '2 managers, 1 of them reachable' })).toBeVisible()
 })
 
-it('retries a rejected login only when the user checks again', async () => {
+it('retries rejected credentials only when the user clicks "Check again"', async () => {
   const managers = [manager(), manager({ nodeId: 'n2', name: 'node2', state: 'loginRefused', detail: 'No.' })]
   const view = renderCluster(<RecoveryPage />, {
     answers: { 'swarm.recovery': () => recovery({ managers, steps: [] }), 'nodes.testLink': () => [] },

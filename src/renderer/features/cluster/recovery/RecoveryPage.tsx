@@ -1,4 +1,4 @@
-/** The recovery view as a regular page, for a swarm that currently has quorum. */
+/** Shows `RecoveryView` at its own URL, so that the user can also open it while the swarm has quorum. */
 import { useCluster } from '../../../api/cluster.ts'
 import { RecoveryView } from './RecoveryView.tsx'
 

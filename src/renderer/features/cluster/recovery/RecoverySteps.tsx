@@ -156,7 +156,7 @@ interface StartDockerButtonProps {
   readonly manager: ManagerDiagnosis
 }
 
-/** Renders nothing if there is no connection to the node. */
+/** Renders nothing in the demo, or if the manager's node ID is unknown. */
 function StartDockerButton({ connection, manager }: StartDockerButtonProps) {
   const blocked = useBlockedWithoutSwarm()
   const act = useActionDialog(connection.id)

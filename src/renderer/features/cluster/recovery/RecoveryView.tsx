@@ -70,7 +70,7 @@ export function RecoveryView({ connection, onRefresh, isKnownLost = true, proble
   )
 }
 
-/** @param quorum null while it is not known */
+/** @param quorum Whether the swarm has quorum, or null until the managers have been checked. */
 function quorumHeader(
   name: string,
   quorum: boolean | null,
@@ -147,5 +147,5 @@ function Managers({
   )
 }
 
-/** Includes the address, because some managers have no known node ID. */
+/** A unique key for a manager. It includes the address, because the node ID may be unknown. */
 const keyOf = ({ nodeId, address }: ManagerDiagnosis): string => `${nodeId} ${address}`

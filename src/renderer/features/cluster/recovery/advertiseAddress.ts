@@ -1,10 +1,10 @@
 import type { Connection } from '../../../../shared/model/connection.ts'
 
 /**
- * Suggests the address that Swarmdeck connects to, if it is assigned to the host. If it is not (for
- * example, behind NAT), suggests the host's first address. Returns an empty string if there is no
- * candidate.
- * @param hostAddresses the host's IP addresses, best candidate first. Empty if unknown.
+ * Suggests the address that a node should advertise to the swarm. The first choice is the address that
+ * Swarmdeck connects to. If the host has no such address (for example, behind NAT), the host's first address
+ * is used. Returns an empty string if there is no suitable address.
+ * @param hostAddresses The host's IP addresses, best candidate first. Empty if unknown.
  */
 export function suggestAdvertiseAddress(
   { endpoint }: Pick<Connection, 'endpoint'>,
@@ -16,7 +16,7 @@ export function suggestAdvertiseAddress(
   return isAddress(connectionHost) && !isLoopback(connectionHost) ? connectionHost : ''
 }
 
-/** IPv4 or IPv6, in brackets or not. */
+/** Matches an IPv4 or IPv6 address. An IPv6 address may be enclosed in brackets. */
 const isAddress = (host: string): boolean =>
   /^\d{1,3}(\.\d{1,3}){3}$/.test(host) || /^\[?[0-9a-f:]*:[0-9a-f:.]*\]?$/i.test(host)
 const isLoopback = (host: string): boolean => host.startsWith('127.') || host === '::1'

@@ -3,7 +3,7 @@ import type { Connection, DiscoveredEndpoint } from '../../../../shared/model/co
 import type { ManagerDiagnosis } from '../../../../shared/model/swarm.ts'
 import { hostOf } from './advertiseAddress.ts'
 
-/** Prefills the connection form with the same credentials and the manager's address. */
+/** Returns values for the connection form: the manager's address with the current connection's credentials. */
 export function suggestManagerConnection(
   { name, endpoint }: Connection,
   manager: Pick<ManagerDiagnosis, 'name' | 'address'>,

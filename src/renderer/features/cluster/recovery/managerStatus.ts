@@ -21,7 +21,10 @@ export const getManagerStatus = (state: ManagerDiagnosis['state']): LabeledStatu
 /** True if the manager can count toward quorum. */
 export const isUp = ({ state }: ManagerDiagnosis): boolean => state === 'connected' || state === 'running'
 
-/** If the swarm has quorum, the text says "reachable" instead of "up", because unreachable managers may be running. */
+/**
+ * Summarizes how many managers are up. If the swarm has quorum, the text says "reachable" instead, because
+ * a manager that Swarmdeck cannot reach may still be running.
+ */
 export function describeQuorum({ managers, needed, up, quorum }: Recovery): string {
   const count = `${up} of ${formatPlural(managers.length, 'manager')}`
   if (quorum) return `The swarm has a leader. ${count} ${up === 1 ? 'is' : 'are'} reachable from Swarmdeck.`

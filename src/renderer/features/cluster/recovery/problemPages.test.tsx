@@ -177,7 +177,7 @@ describe('a worker', () => {
     }),
   ]
 
-  it('lists its managers and offers to connect to one with the current login', async () => {
+  it('lists its managers and offers to connect to one with the current credentials', async () => {
     show(
       'swarm.notManager',
       { 'swarm.recovery': () => recovery({ managers, steps: [], quorum: true }) },
@@ -246,7 +246,7 @@ describe('a locked manager', () => {
     expect(screen.getByLabelText('Unlock key')).toHaveValue(key)
   })
 
-  it('requires and sends the typed name to leave, since it may be the last manager', async () => {
+  it('requires typing the name to confirm leaving, because it may be the last manager', async () => {
     const view = show('swarm.locked', {
       'swarm.hasKeptUnlockKey': () => false,
       'actions.preview': () => preview({ title: 'Continue?', confirm: 'Continue', typedName: 'prod' }),
@@ -294,7 +294,7 @@ describe('a lost quorum', () => {
     expect(view.looked()).toBe(1)
   })
 
-  it('requires the typed name to force a new cluster, then opens the recovery page', async () => {
+  it('requires typing the name to force a new cluster, then opens the recovery page', async () => {
     const view = show('swarm.noQuorum', {
       'swarm.recovery': () => recovery(),
       'actions.preview': () =>

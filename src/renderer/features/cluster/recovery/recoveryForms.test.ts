@@ -119,7 +119,7 @@ describe('another manager', () => {
     expect(hostOf(address)).toBe(host)
   })
 
-  it('uses the login of the current connection', () => {
+  it('uses the credentials of the current connection', () => {
     const suggestion = suggestManagerConnection(
       connection({ endpoint: ssh('10.0.0.9') }),
       manager({ address: '10.0.0.1:2377' }),

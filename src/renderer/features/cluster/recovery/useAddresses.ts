@@ -1,4 +1,4 @@
-// Lists the connected host's addresses and suggests one to advertise.
+// Lists the connected host's IP addresses and suggests which one to use as the swarm advertise address.
 import { useQuery } from '@tanstack/react-query'
 import type { Connection } from '../../../../shared/model/connection.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'

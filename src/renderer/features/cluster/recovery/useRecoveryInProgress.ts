@@ -1,8 +1,8 @@
-// During a restore or `--force-new-cluster`, the host may briefly be in no swarm while the swarm's data is still
-// on disk. Creating a swarm at that point would erase the data.
+// During a restore or `--force-new-cluster`, Docker may briefly report that the host is not in a swarm,
+// although the swarm's data is on disk. Creating a swarm would erase that data, so such actions are disabled.
 import { useSwarmOperations } from '../useSwarmDetails.ts'
 
-/** Returns the reason to disable other actions, or null if no recovery is running. */
+/** Describes the running recovery, for use as the tooltip of disabled buttons. Null if none is running. */
 export function useRecoveryInProgress(connectionId: string): string | null {
   const running = useSwarmOperations(connectionId).find((each) => each.state === 'running')
   switch (running?.action.kind) {
