@@ -13,7 +13,7 @@ export interface TaskTableProps {
   /** Null while loading. */
   readonly tasks: readonly Task[] | null
   readonly showStopped: boolean
-  /** The column to hide, because all listed tasks belong to the same service or run on the same node. */
+  /** Whether the table lists the tasks of one service or of one node. The matching column is hidden. */
   readonly of: 'service' | 'node'
   /** The title and description of the empty state. */
   readonly emptyText?: readonly [string, string]

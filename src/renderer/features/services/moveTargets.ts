@@ -9,8 +9,8 @@ interface MoveContext {
 }
 
 /**
- * Lists the nodes that the user can choose as the destination of a move. Unavailable nodes come last and show
- * why they are unavailable. The preview runs further checks on the chosen node.
+ * Lists the nodes that a service can be moved to, as dropdown options. Unavailable nodes come last, and their
+ * labels give the reason. Only basic checks run here; previewing the move checks the chosen node further.
  */
 export function listMoveTargets(nodes: readonly SwarmNode[], context: MoveContext) {
   return nodes

@@ -1,4 +1,4 @@
-// The columns of a table of services, used by the services page and by a stack's page.
+// Column definitions for the service tables on the Services page and the stack detail page.
 import type { Service } from '../../../shared/model/service.ts'
 import { address } from '../../api/addresses.ts'
 import type { ThrottledMetrics } from '../../api/metrics.ts'
@@ -33,9 +33,9 @@ export const statusOrder = [
 const toServiceList = (service: Service): readonly Service[] => [service]
 
 /**
- * @param withStack whether to include the Stack column
- * @param sortMetrics the metrics snapshot that the usage columns sort by
- * @param onScale if omitted, the replica count is not clickable
+ * @param withStack Whether to include the Stack column.
+ * @param sortMetrics The metrics used to sort rows by CPU or memory usage.
+ * @param onScale Called when the user clicks a replica count. If omitted, the count is not clickable.
  */
 export function serviceColumns(
   connectionId: string,

@@ -1,4 +1,3 @@
-// Filters for the service list.
 import type { ReactNode } from 'react'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'

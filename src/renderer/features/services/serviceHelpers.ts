@@ -3,7 +3,7 @@ import { assertNever } from '../../../shared/errors.ts'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { PublishedPort, Service, ServiceMode } from '../../../shared/model/service.ts'
 
-/** The short form, for table columns. */
+/** Returns a one-word name that fits in a table column. */
 export function formatMode(mode: ServiceMode): 'replicas' | 'global' | 'job' {
   switch (mode.kind) {
     case 'replicated':
@@ -18,7 +18,7 @@ export function formatMode(mode: ServiceMode): 'replicas' | 'global' | 'job' {
   }
 }
 
-/** The long form, for the detail page. */
+/** Returns a full description for the service detail page. */
 export function describeMode(mode: ServiceMode): string {
   switch (mode.kind) {
     case 'replicated':
@@ -48,7 +48,10 @@ export const getScaleDisabledReason = (service: Pick<Service, 'mode'>): string |
 export const getRollbackDisabledReason = (service: Pick<Service, 'canRollBack'>): string | null =>
   service.canRollBack ? null : 'There is no previous version to roll back to'
 
-/** Sends the displayed replica count as `from`, so that the action fails if someone else has scaled the service. */
+/**
+ * Includes the replica count that the user sees as `from`. The action then fails if someone else scales the
+ * service first.
+ */
 export const toScaleAction = (service: Service): ActionInput => {
   const replicas = service.mode.kind === 'replicated' ? service.mode.replicas : 0
   return { kind: 'service.scale', service: service.name, replicas, from: replicas }

@@ -26,7 +26,7 @@ const containerSpec = z.object({
   Healthcheck: maybe(z.object({ Test: texts })),
 })
 
-/** Parses GET /services/{id}. Never throws: an unexpected response yields an empty record. */
+/** The response of `GET /services/{id}`. Parsing never throws: an unexpected response becomes `{}`. */
 export const serviceSpecRecord = z
   .object({
     Spec: maybe(

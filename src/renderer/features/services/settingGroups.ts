@@ -151,7 +151,7 @@ function networkSettings(
   ]
 }
 
-/** Swarmdeck's own labels are hidden here, but are visible on the Spec tab. */
+/** Swarmdeck's internal labels are omitted from the settings view. The Spec tab still shows them. */
 const internalLabelPrefix = 'swarmdeck.'
 
 function labelSettings(record: ServiceSpecRecord): readonly Setting[] {

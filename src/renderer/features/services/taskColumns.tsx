@@ -25,9 +25,9 @@ export interface TaskColumnsInput extends Pick<ClusterSnapshot, 'nodesById' | 's
   readonly connectionId: string
   /** IDs of stopped tasks that have been replaced. */
   readonly past: ReadonlySet<string>
-  /** The column to hide, because all listed tasks belong to the same service or run on the same node. */
+  /** Whether the table lists the tasks of one service or of one node. The matching column is hidden. */
   readonly of: 'service' | 'node'
-  /** The metrics used to sort the usage columns. They cover the tasks of the service or node in `tasksOf`. */
+  /** The task metrics used to sort rows by CPU or memory usage. */
   readonly settled: ThrottledMetrics
   readonly tasksOf: TaskScope | null
 }

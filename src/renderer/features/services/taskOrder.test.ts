@@ -25,7 +25,7 @@ describe('findReplacedTasks', () => {
     ]
     expect(findReplacedTasks(tasks)).toEqual(new Set(['old']))
   })
-  it('treats the last attempt as current if nothing replaced it', () => {
+  it('treats a stopped task as current if no task has replaced it', () => {
     expect(findReplacedTasks([attempt('first', 1, 'failed', 1), attempt('last', 1, 'failed', 2)])).toEqual(
       new Set(['first']),
     )

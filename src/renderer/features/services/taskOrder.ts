@@ -40,7 +40,7 @@ export function findReplacedTasks(tasks: readonly Task[]): ReadonlySet<string> {
   )
 }
 
-/** IDs of the nodes that left the swarm and are still listed. */
+/** Returns the IDs of nodes that have left the swarm but still appear in Docker's node list. */
 export const findDepartedNodes = (health: ClusterHealth | null): ReadonlySet<string> =>
   new Set(
     [...(health?.reasons ?? []), ...(health?.ongoing ?? [])].flatMap(({ kind, link }) =>

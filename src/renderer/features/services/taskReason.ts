@@ -20,7 +20,10 @@ export function taskReason(
   return null
 }
 
-/** Returns a warning if the task does not have the volume data that its predecessor had. Otherwise returns null. */
+/**
+ * Returns a warning if the task started with an empty or outdated volume because the service's data is on
+ * another node. Otherwise returns null.
+ */
 export function dataReason(
   { id }: Pick<Task, 'id'>,
   service: Pick<Service, 'withoutData'> | undefined,

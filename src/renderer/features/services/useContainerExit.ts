@@ -1,5 +1,6 @@
 // Inspects the last failed container of a service.
-// If the container ran out of memory, suggests a higher limit. If its health check failed, returns the output.
+// If the container ran out of memory, suggests a higher limit. If it was unhealthy, returns the output of
+// its last health check.
 import { useQuery } from '@tanstack/react-query'
 import { z } from 'zod'
 import type { MetricsHistory } from '../../../shared/model/metrics.ts'
@@ -92,7 +93,10 @@ const getFreeMemory = (metrics: LiveMetrics, names: ReadonlyMap<string, string>)
 
 const MIB = 2 ** 20
 
-/** @param memory the recorded memory usage of the tasks. Usage can exceed `limit` if the limit was lowered since. */
+/**
+ * `memory` is the usage history of the service's tasks. It can include values above `limit` if the service
+ * used to have a higher limit. In that case the suggestion is the peak plus 25%; otherwise it is twice `limit`.
+ */
 export function suggestMemoryLimit(
   service: string,
   limit: number,

@@ -1,4 +1,5 @@
-// Single-key shortcuts for a service, in the list and on its page. They are listed in frame/shortcuts.ts.
+// Single-key shortcuts that act on a service, both in the service list and on the service detail page.
+// frame/shortcuts.ts lists them for the user.
 import { useCallback } from 'react'
 import { useNavigate } from 'react-router'
 import type { Service } from '../../../shared/model/service.ts'

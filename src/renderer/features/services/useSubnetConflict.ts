@@ -9,7 +9,10 @@ import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useCluster } from '../../api/cluster.ts'
 
-/** Falls back to general advice if the node's networks cannot be read. */
+/**
+ * Returns a suggested fix, or undefined if there is no subnet conflict. If the node's networks cannot be read,
+ * the suggestion does not name the overlapping networks.
+ */
 export function useSubnetConflict(
   service: Service,
   tasks: readonly Task[] | null,

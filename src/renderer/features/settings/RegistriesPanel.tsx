@@ -48,8 +48,9 @@ export function RegistriesPanel() {
       )}
       {logins.data?.length === 0 && (
         <p className={typography.muted}>
-          Log in to pull private images. Swarmdeck uses the credentials to look up images, and sends them with
-          every stack deploy so that all nodes can pull. For individual services, sending them is optional.
+          Log in to pull private images. Swarmdeck uses the credentials to look up images. When you deploy a
+          stack, it also sends them to the cluster so that every node can pull the images. When you create or
+          edit a single service, you choose whether to send them.
         </p>
       )}
       {(logins.data?.length ?? 0) > 0 && (
@@ -191,7 +192,7 @@ function LogOutForm({ server, onClose }: LogOutFormProps) {
   )
 }
 
-// A cluster verifies the credentials before they are encrypted and saved.
+// The registry login dialog. The credentials are tested from a cluster before they are encrypted and saved.
 
 interface RegistryLoginFormProps {
   readonly control: DialogControl
@@ -240,7 +241,7 @@ function RegistryLoginForm({ control, clusters, ...initialValues }: RegistryLogi
       />
       <Select
         label="Verify with"
-        description="The cluster pulls the images, so Swarmdeck tests the login from there."
+        description="The cluster pulls the images, so Swarmdeck tests the credentials from that cluster."
         data={clusters.map(({ id, name }) => ({ value: id, label: name }))}
         {...form.select('connectionId')}
       />

@@ -95,8 +95,8 @@ function Appearance() {
 }
 
 /**
- * Lists saved Git credentials and lets the user remove them. They are added elsewhere, when a repository
- * requires authentication.
+ * Lists saved Git credentials and lets the user remove them. There is no Add button, because Swarmdeck prompts
+ * for credentials when a repository requires them.
  */
 function GitCredentials() {
   const client = useClient()

@@ -1,4 +1,4 @@
-// Starts a setup that adds servers to an existing swarm.
+// Opens the setup wizard to add servers to an existing swarm.
 import { Button } from '@mantine/core'
 import { IconPlus } from '@tabler/icons-react'
 import type { ReactNode } from 'react'

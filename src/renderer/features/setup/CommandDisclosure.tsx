@@ -1,4 +1,4 @@
-// A row that expands to show its commands.
+// A row in the setup wizard that expands to show the shell commands for a step or fix.
 import { UnstyledButton } from '@mantine/core'
 import { IconChevronDown, IconChevronUp } from '@tabler/icons-react'
 import { useState, type ReactNode } from 'react'
@@ -9,7 +9,7 @@ import classes from './Setup.module.css'
 export interface CommandDisclosureProps {
   readonly children: ReactNode
   readonly commands: readonly string[]
-  /** A name for the commands, used in screen reader labels. */
+  /** The step or fix that the commands belong to. Screen readers announce it as "Commands for …". */
   readonly subject: string
   /** Explains what the commands change and how to undo it. */
   readonly note?: string

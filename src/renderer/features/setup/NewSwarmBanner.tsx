@@ -5,7 +5,7 @@ import { hexagonPath } from '../../ui/hexagon.ts'
 import { useStartSetup } from './useStartSetup.ts'
 import classes from '../welcome/WelcomePage.module.css'
 
-/** @param isFirst true if no cluster is saved yet. The page then emphasizes this banner. */
+/** @param isFirst True if the user has no saved clusters yet, which makes the banner more prominent. */
 export function NewSwarmBanner({ isFirst = false }: { readonly isFirst?: boolean }) {
   const { start, busy } = useStartSetup()
   return (

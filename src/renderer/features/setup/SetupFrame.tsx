@@ -93,7 +93,8 @@ interface StepProps {
 function Step({ id, number, current, title }: StepProps) {
   const { setup } = useSetup()
   const kind = id === current ? 'now' : id === 'machines' ? 'done' : 'ahead'
-  // Only earlier steps are links, because skipping ahead would bypass the button that saves the server addresses.
+  // Only the Servers step can be a link. To go forward, the user must click the button in the footer, because
+  // that button also saves the server addresses.
   const canOpen = id === 'machines' && id !== current && pageOf(setup, id) === id
   const content = (
     <>

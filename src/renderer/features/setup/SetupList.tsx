@@ -1,4 +1,4 @@
-// Lists unfinished swarm setups. A finished setup is listed too while it still stores the swarm's unlock key.
+// Lists unfinished swarm setups, plus any finished setup that still stores its swarm's unlock key.
 import { ActionIcon, Button, Tooltip } from '@mantine/core'
 import { IconTrash } from '@tabler/icons-react'
 import { queryOptions, useQuery, useQueryClient } from '@tanstack/react-query'

@@ -13,7 +13,7 @@ it.each([
   ['', draft(), 'machines'],
   ['', checkedSetup(3), 'check'],
   ['review', draft(), 'machines'],
-  // A step name from an earlier release.
+  // An earlier release had a `roles` step, so old URLs may still contain it.
   ['roles', checkedSetup(3), 'check'],
   ['machines', checkedSetup(3), 'machines'],
   ['machines', { ...checkedSetup(3), state: 'running' as const }, 'check'],

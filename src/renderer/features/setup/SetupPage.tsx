@@ -84,7 +84,7 @@ function LoadedSetup({ store, state, setup }: LoadedSetupProps) {
   )
 }
 
-/** With autolock, the user must save the unlock key before continuing. */
+/** Redirects to the cluster. If a new swarm uses autolock, first shows the unlock key for the user to save. */
 function FinishedSetup({ setup: { id, kind, connectionId, choices } }: { readonly setup: Setup }) {
   const navigate = useNavigate()
   if (connectionId === null) return <Navigate to={address.welcome} replace />

@@ -1,4 +1,4 @@
-// Builds the heading of the check page.
+// Builds the title and description of the wizard's "Check and set up" page.
 import type { Operation } from '../../../shared/model/operation.ts'
 import type { Setup } from '../../../shared/model/setup.ts'
 import { formatList, formatPlural } from '../../ui/format.ts'

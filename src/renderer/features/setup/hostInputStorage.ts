@@ -1,5 +1,5 @@
 // Saves the text of the server address field in localStorage, so that the text survives a reload or restart.
-// The text is stored only until the user adds the servers.
+// The saved text is deleted once the user adds those servers to the setup.
 
 const key = (setupId: string): string => `swarmdeck.setup.${setupId}.typed`
 

@@ -64,7 +64,7 @@ export function machineKey(machine: SetupMachine, shared: SharedLogin): string {
   return [...route.jump, route].map(({ host, port }) => `${host.toLowerCase()}:${port}`).join(' ')
 }
 
-/** Maps the ID of each duplicate to the ID of the first entry for that server. */
+/** Finds servers that are listed more than once. Maps each repeated entry's ID to the first entry's ID. */
 export function findDuplicates(
   machines: readonly SetupMachine[],
   shared: SharedLogin,

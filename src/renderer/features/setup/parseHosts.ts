@@ -9,7 +9,7 @@ import {
 
 export type { ParsedHop }
 export interface ParsedHost extends ParsedAddress {
-  /** Starts at 1. */
+  /** The line number in the pasted text, starting at 1. */
   readonly line: number
 }
 export interface HostError {
@@ -22,7 +22,7 @@ export interface ParsedHosts {
   readonly errors: readonly HostError[]
 }
 
-/** If any item on a line is invalid, the whole line is reported as an error and none of its servers is returned. */
+/** If any entry on a line is invalid, the whole line is skipped and reported as an error. */
 export function parseHosts(text: string): ParsedHosts {
   const hosts: ParsedHost[] = []
   const errors: HostError[] = []
@@ -95,7 +95,7 @@ function sectionOf(line: string): 'hosts' | 'other' | null {
 
 interface InventoryHost {
   readonly name: string
-  /** Keys have the `ansible_` prefix removed. */
+  /** The host's Ansible variables, without the `ansible_` or `ansible_ssh_` prefix. */
   readonly settings: ReadonlyMap<string, string>
 }
 

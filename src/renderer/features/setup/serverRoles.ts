@@ -4,14 +4,14 @@ import type { MachinePlan, Setup, SetupChoices } from '../../../shared/model/set
 import { formatPlural } from '../../ui/format.ts'
 import type { Status } from '../../ui/status.ts'
 
-/** Returns a server's role and advertise address. Defaults to the recommended role. */
+/** Returns a server's role and advertise address. If the user has not chosen a role, uses the recommendation. */
 export const planOf = ({ choices, recommendation }: Setup, id: string): MachinePlan =>
   choices.plans[id] ?? {
     role: recommendation.managers.includes(id) ? 'manager' : 'worker',
     advertise: null,
   }
 
-/** Returns server IDs in list order. */
+/** Returns the IDs of the servers that will become managers, in the order of the server list. */
 export const managersOf = (setup: Setup): readonly string[] =>
   setup.choices.machines.flatMap(({ id }) => (planOf(setup, id).role === 'manager' ? [id] : []))
 
@@ -24,7 +24,10 @@ export function withPlan(setup: Setup, id: string, patch: Partial<MachinePlan>):
   return { plans: { ...plans, [id]: { ...planOf(setup, id), ...patch } } }
 }
 
-/** The server that creates the swarm. Null if it is not known yet or the swarm already exists. */
+/**
+ * Returns the ID of the server that will run `docker swarm init`. Returns null if the steps have not been
+ * planned yet or the swarm already exists.
+ */
 export const findFirstManager = ({ steps }: Setup): string | null =>
   steps.find(({ commands }) => commands.some((line) => line.includes('swarm init')))?.machineId ?? null
 
@@ -34,7 +37,7 @@ export interface ManagerSummary {
   readonly description: string
 }
 
-/** @param existing node counts of the existing swarm */
+/** @param existing The number of managers and workers that are already in the swarm. */
 export function summarizeManagers(
   setup: Setup,
   existing: { readonly managers: number; readonly workers: number },

@@ -8,7 +8,7 @@ export interface SetupContextValue {
   readonly setup: Setup
   /** Display names by server ID. */
   readonly names: ReadonlyMap<string, string>
-  /** Stable across renders. */
+  /** Updates the setup's choices and saves them in the background. The function is stable across renders. */
   readonly change: (update: ChoicesUpdate) => void
   /** Resolves once all changes are saved, and rejects if saving fails. */
   readonly waitForSave: () => Promise<void>

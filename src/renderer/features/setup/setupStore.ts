@@ -1,5 +1,5 @@
-// Holds the saved setup with unsaved changes applied on top. Changes are sent immediately. While a request is
-// in flight, later changes are merged into one batch, so that typing does not build up a queue.
+// The state of the setup wizard. The user's changes are shown immediately and saved in the background.
+// Changes made while a save is in progress are combined into one request, so typing does not build up a queue.
 import type { Client } from '../../../shared/contract/index.ts'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -22,7 +22,7 @@ export interface SetupStoreState {
 }
 
 export interface SetupStore extends LiveValue<SetupStoreState> {
-  /** Watches the setup until the returned function is called. */
+  /** Subscribes to updates from the backend. Returns a function that unsubscribes. */
   readonly open: () => () => void
   readonly change: (update: ChoicesUpdate) => void
   /** Resolves once all changes are saved, and rejects if saving fails. */
@@ -48,7 +48,7 @@ export function createSetupStore(
     value.set({ ...value.get(), ...patch, setup })
   }
   const accept = (setup: Setup) => {
-    // Responses and stream updates can arrive out of order, so keep the newer one.
+    // The setup arrives both in save responses and on the watch stream, in any order. Ignore outdated versions.
     if (stored !== null && setup.updatedAt < stored.updatedAt) return
     stored = setup
     publish({ error: null })
@@ -66,7 +66,7 @@ export function createSetupStore(
         inFlight = null
         accept(response)
       } catch (error) {
-        // Newer changes take precedence over the failed batch.
+        // Queue the failed changes for a retry. Any changes made in the meantime override them.
         pending = { ...batch, ...takeBatch() }
         inFlight = null
         publish({ saving: 'refused', saveError: errorData(error) })

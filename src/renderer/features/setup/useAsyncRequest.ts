@@ -1,4 +1,4 @@
-// Tracks the busy and error state of a button's request. The error remains until the next attempt.
+// Tracks whether a request is in progress and whether it failed. An error is kept until the next attempt.
 import { useCallback, useState } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import { errorData } from '../../api/followStream.ts'

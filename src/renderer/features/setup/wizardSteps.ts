@@ -1,4 +1,3 @@
-// Picks the wizard page for a URL.
 import type { Setup } from '../../../shared/model/setup.ts'
 
 export type SetupStepId = 'machines' | 'check'

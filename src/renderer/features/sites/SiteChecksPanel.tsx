@@ -1,4 +1,4 @@
-// Lists a cluster's addresses, and turns their checks on or off.
+// Lists the URLs that Swarmdeck monitors in a cluster, with a switch that turns monitoring on or off.
 import { Stack, Switch } from '@mantine/core'
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
 import { CHECK_LABEL } from '../../../shared/network/siteTargets.ts'
@@ -40,8 +40,8 @@ export function SiteChecksPanel() {
         {error !== null && <ErrorNotice error={errorData(error)} />}
         {sites.length > 0 && <SiteList sites={sites} />}
         <p className={classes.note}>
-          Covers every domain that Traefik routes, and the URLs in a service’s <code>{CHECK_LABEL}</code>{' '}
-          label. To exclude a service, set that label to <code>false</code>.
+          Swarmdeck checks every domain that Traefik routes, and the URLs in a service’s{' '}
+          <code>{CHECK_LABEL}</code> label. To exclude a service, set that label to <code>false</code>.
         </p>
       </Stack>
     </Panel>

@@ -1,4 +1,4 @@
-// Shows addresses as links, each with its status and response time.
+// Shows monitored URLs as links, each with its status and response time.
 import { Button } from '@mantine/core'
 import { useState } from 'react'
 import type { MonitoredSite } from '../../../shared/model/site.ts'

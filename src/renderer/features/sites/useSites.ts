@@ -6,7 +6,7 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../api/cluster.ts'
 import { sitesQuery } from '../../api/queries.ts'
 
-/** The addresses of the services, with failed sites first. */
+/** Returns the monitored URLs of the given services. Sites that are down come first. */
 export function useSites(services: readonly Service[]): MonitoredSite[] {
   const ids = new Set(services.filter(mayHaveSites).map(({ id }) => id))
   const { data = [] } = useQuery({ ...sitesQuery(useClient(), useConnectionId()), enabled: ids.size > 0 })

@@ -1,4 +1,5 @@
-// Builds an image on a node and pushes it. The build context is staged first, then the user confirms the build.
+// A dialog that builds an image on a node and optionally pushes it. The backend first reads and stores the
+// build context, and then the user confirms the build.
 import { Select, Switch, Textarea, TextInput } from '@mantine/core'
 import { useMemo, useState } from 'react'
 import type { BuildOrigin, HeldContext } from '../../../shared/contract/builds.ts'
@@ -82,8 +83,8 @@ export function BuildDialog(props: BuildDialogProps) {
       }),
     )
   if (stagedContext !== null) return <ConfirmBuild {...props} form={values} held={stagedContext} />
-  // When the last deploy was saved, some values were redacted to `${NAME}`. The user must enter those build
-  // arguments again.
+  // Swarmdeck replaces secret values with `${NAME}` placeholders when it saves a deploy. If a build argument
+  // still contains such a placeholder, the user must enter the real value.
   const redactedArgs = Object.entries(parseKeyValueLines(values.args)).flatMap(([key, value]) =>
     build?.args[key] === value && /\$\{\w+\}/.test(value) ? [key] : [],
   )
@@ -137,7 +138,7 @@ export function BuildDialog(props: BuildDialogProps) {
         />
         <Textarea
           label="Build arguments"
-          description="KEY=value, one per line. They stay in the image’s history."
+          description="KEY=value, one per line. The values are visible in the image’s history."
           {...form.text('args')}
           error={
             redactedArgs.length > 0 &&
@@ -205,7 +206,7 @@ function ConfirmBuild({
       },
     ]
   }, [form, stagedContext])
-  // Build arguments often contain passwords, so they are omitted from the query cache.
+  // Build arguments often contain passwords, so the query cache stores this copy of the action without them.
   const redactedActions = useMemo<readonly [ActionInput]>(
     () => [{ kind: 'image.build', context: stagedContext.id, image: form.image.trim() }],
     [form, stagedContext],

@@ -1,4 +1,5 @@
-// Lists manual changes to a stack since Swarmdeck last deployed it, and links to a plan that reverts them.
+// Lists the changes that were made to a stack's services since Swarmdeck last deployed the stack. Links to a
+// deploy plan that reverts those changes.
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { Link } from 'react-router'
 import { address } from '../../api/addresses.ts'
@@ -18,7 +19,7 @@ const MAX_FIELDS_SHOWN = 3
 export function DriftNotice({ connectionId, stack }: DriftNoticeProps) {
   const client = useClient()
   const services = useClusterSelect((state) => state.services)
-  // The service versions are part of the query key, so a change to any service in the stack triggers a refetch.
+  // The query key includes each service's update time, so a change to any service triggers a refetch.
   const serviceVersions = services.flatMap((each) =>
     each.stack === stack ? [`${each.name} ${each.updatedAt}`] : [],
   )

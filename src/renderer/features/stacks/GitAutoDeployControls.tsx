@@ -18,7 +18,7 @@ const followDescription =
   'Automatically deploys new commits that change the stack’s files. If a commit is not safe to deploy unattended, you get an alert instead.'
 
 interface FollowBranchState {
-  /** Undefined while the rules are loading; null if the stack has no rule. */
+  /** The stack's auto-deploy rule. Undefined while loading, and null if the stack has no such rule. */
   readonly rule: AutomationState | null | undefined
   readonly busy: boolean
   readonly set: (follows: boolean) => void

@@ -1,4 +1,4 @@
-// Lists the commits pushed since a stack was deployed, and links to a plan for the latest commit.
+// Lists the Git commits that were pushed since a stack was deployed. Links to a plan that deploys them.
 import { useQuery } from '@tanstack/react-query'
 import { Link } from 'react-router'
 import { MAX_COMMITS } from '../../../shared/model/app.ts'
@@ -19,7 +19,8 @@ const MAX_COMMITS_SHOWN = 2
 /** Renders nothing if there are no new commits or the stack was not deployed from Git. */
 export function NewCommitsNotice({ connectionId, stack }: NewCommitsNoticeProps) {
   const client = useClient()
-  // Refetch after any service update and after every deploy, even a deploy that changed nothing.
+  // `changedAt` and `finishedDeploys` are part of the query key. They trigger a refetch after any service
+  // update and after every deploy, even a deploy that changed no service.
   const changedAt = useClusterSelect(({ services }) =>
     services.reduce(
       (last, each) => (each.stack === stack && each.updatedAt > last ? each.updatedAt : last),

@@ -14,7 +14,7 @@ export interface NewTemplateNoticeProps {
 
 export function NewTemplateNotice({ connectionId, stack }: NewTemplateNoticeProps) {
   const client = useClient()
-  // Refetch after every deploy.
+  // This count is part of the query key, so the template version is checked again after every deploy.
   const finishedDeploys = useOperations().filter(
     ({ target, state }) => target.name === stack && state !== 'running',
   ).length

@@ -1,4 +1,3 @@
-// Lists the cluster's stacks.
 import { Button } from '@mantine/core'
 import { IconPlus } from '@tabler/icons-react'
 import { useMemo } from 'react'

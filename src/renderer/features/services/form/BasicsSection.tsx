@@ -15,7 +15,7 @@ import classes from './ServiceForm.module.css'
 
 const mono = { input: classes.mono ?? '' }
 
-/** Used when creating a service. */
+/** The first section of the Create page. The Edit page shows `ImageSection` instead. */
 export function BasicsSection({ form }: SectionProps) {
   return (
     <FormSection title="Basics" fields={['name', 'image', 'replicas', 'command', 'args']}>
@@ -64,7 +64,7 @@ export interface ImageSectionProps extends SectionProps {
   readonly image: string
 }
 
-/** Used when editing a service. */
+/** The first section of the Edit page. The Create page shows `BasicsSection` instead. */
 export function ImageSection({ form, image }: ImageSectionProps) {
   return (
     <FormSection
@@ -120,12 +120,12 @@ function ImageRows({ form, children }: SectionProps & { readonly children?: Reac
   )
 }
 
-/** How the process in the container is started and stopped. */
+/** The settings that control how the container's process starts and stops. */
 export function CommandSection({ form }: SectionProps) {
   const { isNew } = useFormPage()
   const { command, args } = form.values
   const line = `${command} ${args}`.trim()
-  // For a new service, the command is in BasicsSection.
+  // The Create page already shows the command fields in `BasicsSection`, so they are omitted here.
   return (
     <FormSection
       title={isNew ? 'Container' : 'Command'}
@@ -145,7 +145,7 @@ interface NewerVersionButtonProps {
 }
 
 /**
- * A button next to the image field that fills in the newest version from the registry.
+ * A button that sets the image field to the newest version available in the registry.
  * Renders nothing if there is no newer version or the registry is not responding.
  */
 function NewerVersionButton({ image, onUse }: NewerVersionButtonProps) {

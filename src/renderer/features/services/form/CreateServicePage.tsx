@@ -78,7 +78,8 @@ export function CreateServicePage() {
         action: { kind: 'service.create', draft: submitted },
       }),
     onSuccess: (_, submitted) => void navigate(address.service(connection.id, submitted.name)),
-    // Another user may have just created a service with the same name. Show that error on the Name field too.
+    // Another user may have just created a service with the same name. If so, also show the error on the
+    // Name field.
     onError: (error) => {
       const { field, message } = errorData(error)
       if (field === 'draft.name') form.setFieldError('name', message)

@@ -1,4 +1,5 @@
-// Mounts secrets and configs as files in the container. Their contents are never read here.
+// The form section for mounting secrets and configs as files in the container. It lists their names and
+// never reads their contents.
 import { Select, TextInput } from '@mantine/core'
 import type { SpecNames } from '../../../../shared/services/serviceSettings.ts'
 import { searchableSelectProps } from '../../../ui/searchableSelectProps.ts'

@@ -1,4 +1,4 @@
-// A collapsible group of settings with a summary and a count of changes.
+// A collapsible group of settings. Its header shows a summary and the number of changed settings.
 import { IconChevronDown, IconChevronRight } from '@tabler/icons-react'
 import { useId, useState, type ReactNode } from 'react'
 import { formatPlural } from '../../../ui/format.ts'

@@ -1,4 +1,4 @@
-// Key-value lists: environment variables, labels and log driver options.
+// Form sections that edit key-value pairs: environment variables, labels and log driver options.
 import {
   ActionIcon,
   Button,
@@ -123,7 +123,7 @@ export function LabelsSection({ form }: SectionProps) {
 
 export interface PairRowsProps extends SectionProps {
   readonly field: 'env' | 'labels' | 'containerLabels' | 'logOptions'
-  /** The name of one item, such as `label`. */
+  /** The singular noun used in button text. For example, `label` produces "Add label". */
   readonly noun: string
   readonly placeholder?: string
   readonly pairs: readonly PairValues[]
@@ -132,7 +132,10 @@ export interface PairRowsProps extends SectionProps {
   readonly children?: React.ReactNode
 }
 
-/** An input that masks its value if the initial value looks like a secret. Typing does not change the masking. */
+/**
+ * Masks the value if it looks like a secret. Only the initial value is checked, so the input does not switch
+ * between masked and plain text while the user types.
+ */
 function ExistingValueInput(
   props: Pick<TextInputProps, 'readOnly' | 'error' | 'autoComplete' | 'onChange'> & {
     readonly 'aria-label': string
@@ -150,8 +153,8 @@ function ExistingValueInput(
 }
 
 /**
- * Labels that are managed by a stack or by Swarmdeck are read-only. Returns a note that explains this, or null
- * for an editable label.
+ * Returns a note such as "set by its stack" if a stack or Swarmdeck manages the label. The form shows such
+ * labels as read-only. Returns null for any other label.
  */
 const getOwnerNote = (label: string): string | null => {
   if (label.startsWith('com.docker.stack.')) return 'set by its stack'
@@ -167,7 +170,7 @@ const withWordBreaks = (name: string) =>
     </Fragment>
   ))
 
-/** Key-value rows beyond this limit are collapsed unless the user has edited them. */
+/** A long list shows this many rows and hides the rest behind a button. New and edited rows stay visible. */
 const MAX_VISIBLE_PAIRS = 8
 
 /** Edits key-value pairs. Existing keys cannot be renamed, and removed pairs stay visible with an undo button. */
@@ -289,7 +292,10 @@ export function PairRows({
   )
 }
 
-/** Supports `export`, comments and quotes, but not interpolation. For duplicate names, the last value wins. */
+/**
+ * Supports the `export` prefix, comments and quoted values. References to other variables are not expanded.
+ * If a name appears twice, the last value wins.
+ */
 function parseEnvFile(text: string): ReadonlyArray<readonly [name: string, value: string]> {
   const found = text.split(/\r?\n/).flatMap((line) => {
     const [, name, rest] = /^\s*(?:export\s+)?([^\s=#]+)\s*=\s*(.*?)\s*$/.exec(line) ?? []

@@ -8,7 +8,7 @@ export interface PreviewPanelProps {
   readonly title: ReactNode
   readonly detail?: ReactNode
   readonly footer?: string | null
-  /** The changes and their effects. Omitted until the preview has loaded. */
+  /** The list of pending changes and their consequences. Omitted until the preview has loaded. */
   readonly children?: ReactNode
 }
 

@@ -3,12 +3,12 @@ import { IconTrash } from '@tabler/icons-react'
 import classes from './ServiceForm.module.css'
 
 export interface RemoveButtonProps {
-  /** The name of one item, such as `port`. */
+  /** The singular noun used in the accessible label. For example, `port` produces "Remove port 1". */
   readonly noun: string
   readonly onClick: () => void
   /** The item's position in its list, starting at 1. */
   readonly position: number
-  /** Whether the neighboring inputs have labels above them, which affects alignment. */
+  /** True if the inputs in the same row have labels above them. The button is then offset to line up. */
   readonly labeled?: boolean
 }
 

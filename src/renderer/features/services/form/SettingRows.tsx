@@ -1,4 +1,5 @@
-// Renders single-value settings from their definitions in the settings table.
+// Renders a form row for each setting in a section that holds a single value rather than a list.
+// `getSettingRow` provides each setting's label, hint and input type.
 import { NumberInput, Select, Switch, TextInput } from '@mantine/core'
 import type { ReactNode } from 'react'
 import { getPath, textOf } from '../../../../shared/util/json.ts'
@@ -15,7 +16,7 @@ import typography from '../../../ui/typography.module.css'
 
 export interface SettingRowsProps extends SectionProps {
   readonly section: SettingSection
-  /** Overrides the hints from the settings table. */
+  /** Hints to show instead of the default hints, keyed by field. */
   readonly notes?: Partial<Record<SingleField, string | undefined>>
 }
 

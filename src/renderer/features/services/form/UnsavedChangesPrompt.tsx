@@ -6,7 +6,7 @@ import classes from './ServiceForm.module.css'
 
 export interface UnsavedChangesPromptProps {
   readonly changes: number
-  /** True once the changes are submitted, which suppresses the prompt. */
+  /** Set to true after the changes are submitted, so that the page can navigate away without a prompt. */
   readonly isLeaving: { readonly current: boolean }
 }
 

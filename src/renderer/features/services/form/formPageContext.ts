@@ -18,7 +18,7 @@ export interface FormPageState {
   readonly isNew: boolean
   /** The text in the "Find a setting" field. */
   readonly query: string
-  /** Keyed by field path, such as `limits.memory` or `env.LOG_LEVEL`. */
+  /** The user's changes, keyed by field path, such as `limits.memoryBytes` or `env.LOG_LEVEL`. */
   readonly marks: ReadonlyMap<string, FieldChange>
   readonly invalidPaths: readonly string[]
 }

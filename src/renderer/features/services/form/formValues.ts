@@ -1,4 +1,5 @@
-// The raw values of the service form, and their conversion to a ServiceDraft or to field errors.
+// Defines the values that the user enters in the service form. Validates them and converts them to a
+// `ServiceDraft`.
 import { getPath, textOf, withPath } from '../../../../shared/util/json.ts'
 import { serviceDraft, type ServiceDraft } from '../../../../shared/model/serviceSpec.ts'
 import { settingKinds } from '../../../../shared/services/settingKinds.ts'
@@ -36,7 +37,7 @@ export interface MountValues {
   readonly was?: string
 }
 
-/** A secret or config as a file in the container. */
+/** A secret or config that is mounted as a file in the container. */
 export interface FileValues {
   readonly name: string
   readonly target: string
@@ -49,7 +50,7 @@ export interface FileValues {
 export interface PairValues {
   readonly key: string
   readonly value: string
-  /** True if the pair already exists, in which case its key is read-only. */
+  /** True if the service had this key before editing. The user can then change the value but not the key. */
   readonly known?: boolean
 }
 
@@ -80,7 +81,10 @@ export type FormValues = SettingTexts & {
   readonly update: Policy
   readonly rollback: Policy
   readonly healthcheck: {
-    /** `program` is a health check without a shell. The form offers it only if the service already has such a check. */
+    /**
+     * `program` runs the health check without a shell. The form offers this option only if the service already
+     * uses it.
+     */
     readonly kind: 'image' | 'none' | 'command' | 'program'
     readonly command: string
   }
@@ -93,11 +97,11 @@ export type FormValues = SettingTexts & {
 }
 
 /**
- * Returns a copy of `values` that includes the text for every field that holds a single value. If a setting is
- * not set, its text is empty or shows Docker's default.
+ * Returns a copy of `values` with the input text filled in for every setting in `singleFields`. If a setting
+ * has no value, its input is empty or shows Docker's default.
  */
 export const withSettingTexts = (values: object, valueOf: (field: SingleField) => unknown): FormValues =>
-  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- each field of the table is put at its path
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the reducer fills in every field of `singleFields`
   singleFields.reduce<Readonly<Record<string, unknown>>>(
     (all, field) => withPath(all, field.split('.'), formatSettingInput(field, valueOf(field))),
     { ...values },
@@ -174,7 +178,10 @@ export function toDraft(
 ): { readonly draft: ServiceDraft } | { readonly errors: FieldErrors } {
   const errors: Record<string, string> = {}
   const read = createFieldParser(errors)
-  /** Parses the fields of one settings group. An empty field gets Docker's default value, or zero. */
+  /**
+   * Parses all fields with a common prefix, such as `limits` or `restart`. An empty field gets Docker's default.
+   * If there is no default, it becomes null for limits and reservations, and zero otherwise.
+   */
   const readGroup = (name: string): Record<string, unknown> =>
     Object.fromEntries(
       singleFields
@@ -237,7 +244,7 @@ function defaultOf(field: SingleField): unknown {
 
 export type FieldParser = ReturnType<typeof createFieldParser>
 
-/** The parsers record validation failures in `errors`, keyed by field path. */
+/** Returns parsers for form input. Instead of throwing, they add a message to `errors` under the field path. */
 export function createFieldParser(errors: Record<string, string>) {
   const addError = (field: string, reason: string) => {
     errors[field] ??= reason

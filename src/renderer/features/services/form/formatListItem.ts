@@ -2,7 +2,7 @@
 // The text appears in section summaries, and as the previous value of an edited field.
 import { isRecord, textOf } from '../../../../shared/util/json.ts'
 
-/** For example, `8080:80/tcp`, `/data`, `db-password` or `LOG=info`. */
+/** For example, `8080:80/tcp`, `db-data:/data`, `db-password` or `LOG=info`. */
 export function formatListItem(item: unknown): string {
   if (!isRecord(item)) return String(item)
   if ('protocol' in item) {

@@ -1,4 +1,5 @@
-// Turns form edits into a list of service changes, and merges in changes that others made in the meantime.
+// Converts the user's form edits to a list of service changes. Also merges in changes that someone else made
+// to the service while the form was open.
 import { textOf, type Json } from '../../../../shared/util/json.ts'
 import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
 import { serviceChange, type PairField, type ServiceChange } from '../../../../shared/model/serviceChange.ts'
@@ -37,7 +38,10 @@ export const pairFields = ['env', 'labels', 'containerLabels'] as const
 export const getPairs = (values: FormValues, field: PairField): readonly PairValues[] =>
   field === 'env' ? values.env.map(({ name, ...rest }) => ({ key: name, ...rest })) : values[field]
 
-/** @param baseline the service spec before the edits. The `from` value of each change is read from this spec. */
+/**
+ * Compares the form values with `baseline`, the service spec from before the edits. Each change records the
+ * baseline's value as `from`.
+ */
 export function computeEdits(baseline: Json, values: FormValues, names: SpecNames): ServiceEdits {
   const before = toFormValues(baseline, names)
   const errors: Record<string, string> = {}
@@ -82,8 +86,8 @@ export function computeEdits(baseline: Json, values: FormValues, names: SpecName
 }
 
 /**
- * ServiceDraft does not cover every setting. Returns the remaining settings as changes to apply to the new
- * service.
+ * The form for a new service has more settings than `ServiceDraft` has fields. Returns those extra settings as
+ * a list of changes, which is sent along with the draft.
  */
 export function getExtraSettings(values: FormValues, names: SpecNames): ServiceEdits {
   const { changes, errors } = computeEdits({}, values, names)
@@ -108,8 +112,8 @@ export const findConflicts = (
   changes.filter((change) => !isSameSetting(change, readSetting(live, change, names), change.from))
 
 /**
- * Builds a new baseline from the live spec. Settings that the user has edited keep their value from before the
- * edit.
+ * Returns the spec to compare the form with after someone else has changed the service. It equals the current
+ * spec, except that settings the user has edited keep their original value, so conflicts can still be detected.
  */
 export const rebaseBaseline = (live: Json, changes: readonly ServiceChange[], names: SpecNames): Json =>
   changes.reduce((spec, change) => {
@@ -117,7 +121,10 @@ export const rebaseBaseline = (live: Json, changes: readonly ServiceChange[], na
     return before.success ? withSetting(spec, before.data, names) : spec
   }, live)
 
-/** A three-way merge: edited pairs keep the user's value, and all others take the live value. */
+/**
+ * A three-way merge of key-value pairs. Pairs that the user added, edited or removed stay that way. All other
+ * pairs come from the current spec.
+ */
 export function mergePairs(
   edited: readonly PairValues[],
   baseline: readonly PairValues[],
@@ -142,7 +149,7 @@ export function mergePairs(
 export const fieldOf = (change: ServiceChange): FormField | undefined =>
   formFields.find(({ setting }) => setting === change.field)
 
-/** Formats the value in `form` of the setting that `change` refers to. */
+/** Looks up the changed setting in `form` and formats its value. Values that look like secrets are masked. */
 export function formatSettingValue(change: ServiceChange, form: FormValues): string {
   if ('name' in change) {
     const value = getPairs(form, change.field).find(({ key }) => key === change.name)?.value

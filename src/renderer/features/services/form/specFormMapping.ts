@@ -39,7 +39,7 @@ export function toFormValues(spec: Json, names: SpecNames): FormValues {
   const log = readLogSetting(spec)
   const values = {
     name: textOf(spec['Name']),
-    // Strip the digest so that the tag is resolved again. The Docker CLI does the same.
+    // Hide the pinned digest. If the user edits the image, its tag is resolved again, as in the Docker CLI.
     image: textOf(value('image')).replace(/@.*$/, ''),
     mode: replicas === null ? 'global' : 'replicated',
     replicas: numberOf(replicas),
@@ -85,7 +85,7 @@ const fileValues = ({ mode, ...file }: ReturnType<typeof readSpecFiles>[number])
   mode: `0${mode.toString(8)}`,
 })
 
-/** Maps a setting to its form fields and its parser. */
+/** Describes which form inputs edit a service setting, and how to parse the setting from those inputs. */
 export interface FormField {
   readonly setting: Exclude<SettingField, PairField>
   readonly paths: readonly [string, ...string[]]

@@ -18,7 +18,7 @@ export function usePeakUsage(serviceId: string): PeakUsage {
   if (data === undefined) return {}
   return {
     memory: formatPeak(data, 'memory', formatBytes),
-    // 100% is one core.
+    // Convert the percentage to nano CPUs: 100% is one core, or 1e9 nano CPUs.
     cpu: formatPeak(data, 'cpu', (percent) => formatCores(percent * 1e7)),
   }
 }
@@ -28,7 +28,7 @@ export function formatPeak(
   measure: 'cpu' | 'memory',
   format: (amount: number) => string,
 ): string | undefined {
-  // The unnamed series is the total of all tasks.
+  // Skip the series without a name. It is the total of all tasks, but limits apply to each task.
   const tasks = series[measure].filter(({ name }) => name !== '')
   const samples = tasks.flatMap(({ values }) => values.flatMap((value) => value ?? []))
   const firstSampleTime = times.find((_, index) =>

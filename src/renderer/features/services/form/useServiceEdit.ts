@@ -1,4 +1,5 @@
-// Form state for editing a service. If the service changes meanwhile, only the unedited fields are updated.
+// Form state for editing a service. If someone else changes the service while the form is open, the fields
+// that the user has not edited are updated to match.
 import { useForm } from '@mantine/form'
 import { useEffect, useEffectEvent, useMemo, useState } from 'react'
 import { stableStringify, type Json } from '../../../../shared/util/json.ts'
@@ -29,9 +30,9 @@ export interface ServiceEdit extends ServiceEdits {
   readonly undoAll: () => void
 }
 
-/** @param live the service's current spec */
 export function useServiceEdit(live: Json, names: SpecNames): ServiceEdit {
-  // Edits are compared with this baseline. It is kept in sync with the live spec, except for edited settings.
+  // The form values are compared with this spec to find the user's edits. It tracks the current spec, except
+  // that edited settings keep their original value.
   const [baseline, setBaseline] = useState(live)
   const form = useForm<FormValues>({
     initialValues: toFormValues(live, names),
@@ -134,7 +135,7 @@ function setPairs(form: ServiceForm, field: PairField, pairs: readonly PairValue
   } else form.setFieldValue(field, pairs)
 }
 
-/** Restores the previous pair, or removes the key if there was none. */
+/** Undoes the edit to `key`. If `previous` is undefined, the user added the pair, so it is removed. */
 function withPair(
   pairs: readonly PairValues[],
   key: string,

@@ -36,7 +36,7 @@ export function AdvancedPanel() {
   })
   const optionsError =
     setup.notReady?.field?.startsWith('choices.options') === true ? setup.notReady.message : null
-  /** These settings cannot change after the swarm is created. */
+  /** The address pools, data path port and autolock inputs are disabled once the swarm has been created. */
   const isLocked = setup.inside.length > 0
   const { addressPools = choices.options.addressPools } = setup
   const recommendedPools = choices.options.addressPools.length === 0 ? addressPools.join(', ') : ''
@@ -53,8 +53,8 @@ export function AdvancedPanel() {
       notice={
         recommendedPools !== '' && (
           <p className={classes.poolNote}>
-            The swarm’s networks use {recommendedPools}, because Docker’s default range overlaps a network of
-            these servers.
+            The swarm’s networks use {recommendedPools}, because Docker’s default range overlaps a network
+            that these servers already use.
           </p>
         )
       }
@@ -93,7 +93,7 @@ export function AdvancedPanel() {
             label="Autolock: lock managers when they restart"
             description={
               choices.options.autolock
-                ? 'Protects secrets if a manager’s disk is copied, but you must unlock each manager after a restart. Save the unlock key, which is shown at the end.'
+                ? 'Protects the swarm’s secrets if someone copies a manager’s disk, but you must unlock each manager after a restart. Save the unlock key, which is shown when the setup finishes.'
                 : 'Managers rejoin automatically after a restart. Anyone with a copy of a manager’s disk can read the swarm’s secrets. You can change this later.'
             }
             checked={choices.options.autolock}

@@ -26,7 +26,7 @@ const accepting = {
 }
 const checksOf = (page: RenderedSetup) => page.inputsOf('setup.check')
 
-describe('the check', () => {
+describe('checking the servers', () => {
   it('starts automatically, once, for unchecked servers', async () => {
     const unread = withChoices(draft(), { machines: checkedSetup(3).choices.machines })
     const page = renderSetup({ ...unread, checks: checkedSetup(1).checks }, 'check', accepting)
@@ -134,7 +134,7 @@ it('shows the prompt for a one-time code and sends the code only to that server'
   )
 })
 
-describe('the plan', () => {
+describe('choosing fixes, roles and settings', () => {
   it('preselects fixes, saves changes and warns if a required fix is deselected', async () => {
     const page = renderSetup(setupNeedingRepairs(), 'check')
     await heading('All 3 servers can join.')
@@ -193,7 +193,7 @@ describe('the plan', () => {
   })
 })
 
-describe('the run', () => {
+describe('running the setup', () => {
   it('shows each step under its server and can be stopped', async () => {
     const stopping = { 'actions.detach': () => operation(setupNeedingRepairs()) }
     const page = renderSetup(

@@ -1,4 +1,5 @@
-// The wizard's second page. It checks the servers, prompts for missing input and shows the progress of the setup.
+// The wizard's second page. It checks the servers, prompts for host keys and passwords, and shows the
+// progress of the setup.
 import { Button } from '@mantine/core'
 import { IconPlayerStop, IconRefresh } from '@tabler/icons-react'
 import { useEffect, useMemo, useRef } from 'react'
@@ -135,7 +136,7 @@ const findFailedMachines = (
       : [],
   )
 
-/** Automatically checks each unchecked server once. */
+/** Starts a check for every server that has not been checked. Returns functions to repeat or stop the checks. */
 function useCheck() {
   const { setup, waitForSave } = useSetup()
   const client = useClient()

@@ -1,4 +1,5 @@
-// Asks the user to verify unknown SSH host keys, either by confirming them or by pasting matching fingerprints.
+// Asks the user to verify unknown SSH host keys. The user can compare the fingerprints visually and confirm,
+// or paste the servers' fingerprints for Swarmdeck to compare.
 import { Checkbox, Textarea, UnstyledButton } from '@mantine/core'
 import { IconKey } from '@tabler/icons-react'
 import { useQueryClient } from '@tanstack/react-query'
@@ -79,7 +80,9 @@ export function HostKeyPrompt({ keys }: { readonly keys: readonly UnknownKey[] }
       </div>
       {isOpen && (
         <div className={classes.instructions}>
-          <p>Compare with the fingerprint that your provider shows, or run this on the server’s console:</p>
+          <p>
+            Look up the fingerprint at your hosting provider, or run this command on the server’s console:
+          </p>
           <CommandLine
             commands={
               singleKey === null

@@ -1,4 +1,5 @@
-// Shows one server with its details, problems, fixes and prompts. While setup runs, also shows the server's progress.
+// Shows one server in the setup wizard: its details, problems, fixes and password prompts. While the setup is
+// running, shows the server's progress instead of its problems.
 import { Button, SegmentedControl, UnstyledButton } from '@mantine/core'
 import { IconCheck } from '@tabler/icons-react'
 import { useState } from 'react'
@@ -30,9 +31,9 @@ export interface MachineBlockProps {
   /** The unverified host keys of all servers. */
   readonly keys: readonly UnknownKey[]
   readonly prompts: readonly SecretPrompt[]
-  /** Empty before the run starts. */
+  /** The setup steps for this server. Empty until the setup starts. */
   readonly steps: readonly OperationStep[]
-  /** Skips this server. Provided only if the server caused the setup to fail. */
+  /** Resumes the setup without this server. Provided only if this server failed and there are other servers. */
   readonly onSkip?: () => void
 }
 
@@ -182,7 +183,7 @@ function Findings({ machine, state, keys, prompts, steps, hasJoined }: FindingsP
 const isCoveredByPrompt = ({ kind }: SecretPrompt, code: string): boolean =>
   kind === 'sudo' ? code === 'host.rootNeeded' : code.startsWith('ssh.')
 
-/** Summarizes the checks that passed. Expands to the full list. */
+/** A one-line summary of the checks that passed, with a button that shows the full list. */
 function PassedChecks({ state }: { readonly state: ReturnType<typeof machineState> }) {
   const [isOpen, setOpen] = useState(false)
   const summary = summarizePassed(state)

@@ -11,7 +11,8 @@ export function RepairLine({ repair }: { readonly repair: Repair }) {
   const { setup, names, change } = useSetup()
   const { id, label, commands, finding, note, needed } = repair
   const chosen = isChosen(setup, repair)
-  // A blocked port is reported for the server that tried to connect, but the fix may run on the target server.
+  // A fix can address a problem that was found on another server. For example, if server A cannot connect to
+  // server B, the problem is reported for A, but the fix opens the port on B.
   const isLocalFinding = setup.checks.some(
     (check) => check.machineId === repair.machineId && check.findings.some(({ text }) => text === finding),
   )
@@ -45,6 +46,6 @@ export function RepairLine({ repair }: { readonly repair: Repair }) {
   )
 }
 
-/** Lowercases only common words, so that names such as `Docker` and `MTU` keep their capitals. */
+/** Lowercases the first word if it is an ordinary word like "The". Names like "Docker" or "MTU" are unchanged. */
 const lowercaseFirstWord = (text: string): string =>
   /^(The|Its|It|No|A|An) /.test(text) ? text.charAt(0).toLowerCase() + text.slice(1) : text

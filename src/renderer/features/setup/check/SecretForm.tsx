@@ -20,7 +20,7 @@ const labels: Readonly<Record<SecretPrompt['kind'], string>> = {
 
 export interface SecretFormProps {
   readonly prompt: SecretPrompt
-  /** The prompts of all servers, including this one. */
+  /** The pending password prompts for all servers, including `prompt`. */
   readonly prompts: readonly SecretPrompt[]
 }
 
@@ -55,7 +55,7 @@ function Field({ prompt, others }: FieldProps) {
     validate: (values) => validIf(values.secret !== '', values),
   })
   const field = useRef<HTMLInputElement>(null)
-  // Take focus unless the user is working in another control.
+  // Focus the password field, unless the user has already focused another control.
   useEffect(() => {
     const { activeElement } = document
     if (activeElement === document.body || activeElement?.tagName === 'H1')

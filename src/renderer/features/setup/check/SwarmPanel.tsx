@@ -1,4 +1,4 @@
-// Shows the resulting swarm's name, managers and fault tolerance.
+// Previews the swarm as it will be after the setup: its name, managers and fault tolerance.
 import { TextInput } from '@mantine/core'
 import { useState } from 'react'
 import { connectionName } from '../../../../shared/model/connection.ts'
@@ -53,10 +53,10 @@ export function SwarmPanel() {
   )
 }
 
-/** Keeps only the last octet of an IP address, which is enough to tell servers apart. */
+/** Shortens an IPv4 address to its last octet, such as `.11`, so that it fits in the diagram. */
 const shortenAddress = (name: string): string => (/^[\d.]+$/.test(name) ? name.replace(/^.*\./, '.') : name)
 
-/** Saves every valid edit immediately. */
+/** The input for the swarm's name. A valid name is saved as the user types. */
 function SwarmName() {
   const { setup, change } = useSetup()
   const { list } = useConnections()

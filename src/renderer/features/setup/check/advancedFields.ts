@@ -1,4 +1,4 @@
-// Converts between the Advanced form and the setup's choices.
+// Converts between the fields of the wizard's Advanced panel and the saved `SetupChoices`.
 import {
   setupChoices,
   swarmOptions,
@@ -8,7 +8,7 @@ import {
 import { defaultPool, validatePools, splitPools } from './addressPools.ts'
 
 export interface AdvancedForm {
-  /** Separated by commas or spaces. Empty means Docker's default. */
+  /** CIDR ranges, separated by commas or spaces. If empty, the default range is used. */
   readonly pools: string
   readonly subnetSize: string
   readonly dataPathPort: string

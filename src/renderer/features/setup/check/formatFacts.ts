@@ -18,7 +18,7 @@ const osNames: Readonly<Record<string, string>> = {
   sles: 'SLES',
 }
 
-/** For example, `Debian 12`. Falls back to the name that the system reports. */
+/** For example, `Debian 12`. For a distribution that is not in `osNames`, uses the name the server reports. */
 export function formatOs({ os }: MachineFacts): string {
   const known = osNames[os.id]
   if (known === undefined) return os.name === '' ? os.id : os.name

@@ -9,7 +9,7 @@ const unknownKeyOf = (findings: readonly Finding[]): HostKeyDetails | null => {
 }
 
 export interface UnknownKey extends KeyToCompare {
-  /** The servers that need this key. There can be several if the key belongs to a shared jump host. */
+  /** The servers that cannot be reached until this key is trusted. A jump host's key can affect several. */
   readonly machineIds: readonly string[]
 }
 

@@ -1,10 +1,10 @@
 // Sorts a server's check results into three groups: passed, fixable by the wizard, and fixable only by hand.
 import type { Finding, MachineCheck, Repair, Setup } from '../../../../shared/model/setup.ts'
 
-/** Whether a fix is selected. The user's choice overrides the default. */
+/** Whether the checkbox for a fix is selected. If the user has not changed it, the fix's default applies. */
 export const isChosen = ({ choices }: Setup, { id, chosen }: Repair): boolean => choices.repairs[id] ?? chosen
 
-/** Builds the key under which `choices.accepted` stores an ignored problem. */
+/** Returns the entry that is added to `choices.accepted` when the user chooses to ignore a problem. */
 export const acceptKey = (machineId: string, about: Finding['about']): string => `${machineId}/${about}`
 
 /** Whether `repair` fixes `finding`. The repair may run on a server other than the one with the problem. */

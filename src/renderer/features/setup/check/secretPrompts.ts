@@ -17,11 +17,11 @@ export interface SecretPrompt {
   readonly hop: number
   /** For example, `anna@10.40.0.11`. */
   readonly target: string
-  /** The error message if the previous answer was rejected. */
+  /** The error message to show if the secret that the user last entered was rejected. */
   readonly rejection: string | null
-  /** The server's own prompt text. Empty for a password. */
+  /** The text of the SSH server's interactive prompt. Empty unless `kind` is `code`. */
   readonly question: string
-  /** True if answering switches the server to password authentication. */
+  /** True if SSH key authentication failed, so Swarmdeck will log in to this server with the password instead. */
   readonly changesLogin: boolean
 }
 
@@ -128,8 +128,8 @@ function promptTarget(choices: SetupChoices, machine: SetupMachine, hop: number)
 }
 
 /**
- * Finds the prompts for which the user can enter one shared secret. One-time codes cannot be shared between
- * servers.
+ * Finds all prompts of the same kind as `prompt`, so that the user can enter the secret once for all of them.
+ * One-time codes are never grouped, because each server needs its own code.
  */
 export const similarPrompts = (
   prompts: readonly SecretPrompt[],
@@ -138,9 +138,9 @@ export const similarPrompts = (
   prompt.kind === 'code' ? [prompt] : prompts.filter((each) => each.kind === prompt.kind)
 
 export interface SecretSubmission {
-  /** A setup update that switches servers to password authentication and includes the entered password. */
+  /** Updated setup choices for servers that switch to password authentication. Null if no server switches. */
   readonly choices: Partial<SetupChoices> | null
-  /** A null `machineId` refers to the SSH credentials that the servers share. */
+  /** Where to use the secret. If `machineId` is null, it applies to all servers with shared SSH credentials. */
   readonly secrets: readonly { readonly machineId: string | null; readonly hop: number }[]
 }
 

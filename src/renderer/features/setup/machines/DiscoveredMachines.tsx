@@ -16,7 +16,7 @@ import { useSetup } from '../setupContext.ts'
 import { addDiscoveredHosts, routeForEndpoint, withoutMachine } from './addMachines.ts'
 import classes from '../Setup.module.css'
 
-/** Longer lists get a filter field. */
+/** A filter field is shown if more than this many hosts are found. */
 const FILTER_THRESHOLD = 8
 
 export function DiscoveredMachines() {

@@ -1,4 +1,4 @@
-// Edits the SSH settings of one server, or switches the server back to the shared SSH settings.
+// A dialog that gives one server its own SSH settings, or resets it to the settings that all servers share.
 import { Button, Modal } from '@mantine/core'
 import type { ConnectionDraft } from '../../../../shared/model/connection.ts'
 import { machineEndpoint, type SetupMachine } from '../../../../shared/model/setup.ts'
@@ -33,9 +33,10 @@ export function LoginDialog({ machine, onClose }: LoginDialogProps) {
       form.setErrors({ 'target.host': 'That server is already in the list.' })
       return
     }
-    // The update includes any passwords. The API stores them but never returns them.
+    // Any passwords are sent as part of this update. The API stores them but never returns them.
     change(({ choices }) => withOwnLogin(choices, machine.id, own))
-    // Show a save error as a general form error, because the field paths in the error do not match this form.
+    // If saving fails, show the error for the form as a whole. The error's field path refers to the setup, so it
+    // does not match any input in this form.
     await waitForSave().then(onClose, (error: unknown) => form.setFailure(errorData(error)))
   }
   const switchToSharedLogin = () => {

@@ -1,5 +1,5 @@
-// Edits the SSH settings that the servers share, and saves them as the user types. A password is submitted once
-// and never shown again.
+// Edits the default SSH settings for all servers in a setup, and saves them as the user types. Passwords are
+// sent separately and then cleared from the form.
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import { sharedLogin, type SharedLogin } from '../../../../shared/model/setup.ts'
@@ -26,7 +26,7 @@ export function SharedLoginPanel() {
   const { shared, machines } = setup.choices
   const form = useFormState({ initial: sharedForm(shared), validate: (each) => readShared(each, shared) })
   const { values, errors } = form
-  // Adding the first servers can change the shared SSH username, so keep the field in sync.
+  // `addHosts` can change the shared SSH username outside this form. If it does, update the input.
   const [user, setUser] = useState(shared.user)
   if (user !== shared.user) {
     setUser(shared.user)
@@ -36,8 +36,8 @@ export function SharedLoginPanel() {
   const sharedLoginMachines = machines.filter((each) => each.way.kind === 'shared')
   const missingCount = sharedLoginMachines.filter((each) => setup.secretsMissing.includes(each.id)).length
   const hops = [values.login, ...values.jump]
-  // If no server reports a missing password, the password must already be saved.
-  // The same cannot be assumed for a key passphrase, which is reported as missing only when the key is first used.
+  // The API never returns secrets, so infer that the password is saved if no server reports it as missing.
+  // This does not work for a key passphrase, which is reported as missing only when the key is first used.
   const isSecretSaved =
     isSaved ||
     (sharedLoginMachines.length > 0 && missingCount === 0 && hops.some((hop) => hop.auth === 'password'))
@@ -48,7 +48,7 @@ export function SharedLoginPanel() {
     const { data } = readShared({ ...values, ...changes }, shared)
     if (data !== undefined && JSON.stringify(data) !== JSON.stringify(shared)) change({ shared: data })
   }
-  /** Called on blur and on Enter. */
+  /** Sends the passwords when the user presses Enter or leaves a field, so that partial input is not sent. */
   const submitSecrets = () => {
     const secrets = typedSecrets(values)
     if (secrets.length === 0 || !form.isValid) return
@@ -106,8 +106,8 @@ export function SharedLoginPanel() {
           <ErrorNotice error={form.failure} title="The password could not be saved." />
         )}
         <p className={typography.note}>
-          Used for every server without its own login. Installing Docker and changing firewall rules requires
-          root or a user with sudo access.
+          These SSH settings apply to every server that has no custom settings. Installing Docker and changing
+          firewall rules requires root or a user with sudo access.
         </p>
         <button type="submit" className={typography.visuallyHidden} tabIndex={-1}>
           Save password
@@ -145,7 +145,7 @@ function sharedForm(shared: SharedLogin): SharedLoginForm {
   return { login: target, jump }
 }
 
-/** Omits secrets, which are submitted separately. */
+/** The result contains no passwords or passphrases, because `submitSecrets` sends them separately. */
 function readShared({ login, jump }: SharedLoginForm, current: SharedLogin): Validated<SharedLogin> {
   const withoutSecret = (hop: HopForm): HopForm => ({ ...hop, secret: '' })
   const result = readForm(

@@ -15,7 +15,7 @@ const { choices: emptyChoices } = draft()
 const routes = (choices: SetupChoices, text: string) =>
   addHosts(choices, parseHosts(text).hosts).added.map((each) => each.way)
 
-describe('typed servers', () => {
+describe('manually entered servers', () => {
   it('use the shared login by default', () => {
     expect(routes(emptyChoices, 'fra-1\nfra-2:2222\ndeploy@fra-3')).toEqual([
       { kind: 'shared', host: 'fra-1' },
@@ -115,7 +115,7 @@ describe('discovered hosts', () => {
 })
 
 describe('changing a server', () => {
-  it('removes it with its plan and accepted findings', () => {
+  it('removes the server along with its role and ignored problems', () => {
     const chosen = withChoices(checkedSetup(5), {
       plans: { m1: { role: 'manager', advertise: null } },
       accepted: ['m1/reachability', 'm10/reachability'],

@@ -1,4 +1,4 @@
-// Adds typed or discovered servers to a setup's choices, and skips duplicates.
+// Adds, updates and removes the servers in a setup. Servers that are already listed are not added again.
 import type { Endpoint, DiscoveredEndpoint, SshEndpoint } from '../../../../shared/model/connection.ts'
 import type { SetupChoices, SetupMachine, SharedLogin } from '../../../../shared/model/setup.ts'
 import { machineHost, machineKey } from '../machineNames.ts'
@@ -46,7 +46,7 @@ export function withConfiguredUsers(
 
 /**
  * Adds servers to the setup. Each server uses the shared SSH settings unless the user typed other settings for it.
- * If the first servers to be added all have the same username, that name becomes the shared SSH username.
+ * If the setup has no servers yet and all `hosts` specify the same username, it becomes the shared username.
  */
 export function addHosts(choices: SetupChoices, hosts: readonly ParsedHost[]): AddResult {
   const logins = new Set(hosts.map((each) => each.user))
@@ -92,7 +92,7 @@ function toRoute(host: ParsedHost, shared: SharedLogin): Route {
   }
 }
 
-/** Returns null if the endpoint has no shell access. */
+/** Returns null unless the endpoint is SSH or a local socket, because the setup must run shell commands. */
 export function routeForEndpoint(endpoint: Endpoint): Route | null {
   if (endpoint.kind === 'ssh') return { kind: 'own', endpoint }
   return endpoint.kind === 'local' ? { kind: 'local', socket: endpoint.socket } : null

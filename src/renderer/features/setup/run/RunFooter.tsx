@@ -34,7 +34,7 @@ export function useRun(): RunControls {
       void request.run(async () => {
         await waitForSave()
         await client.setup.run({ id: setup.id, ...(without.length === 0 ? {} : { without: [...without] }) })
-        // Restarting creates a new operation, so remove the previous operation from the tray.
+        // Each attempt creates a new operation. Remove the previous attempt from the operations tray.
         if (setup.operationId !== null) await client.actions.clear({ operationIds: [setup.operationId] })
       }),
     renderError: (operation) => {
@@ -132,7 +132,7 @@ function UndoDialog({ onClose }: { readonly onClose: () => void }) {
     <ConfirmDialog
       opened
       title="Undo this setup?"
-      intro="Unreachable servers are left unchanged and reported."
+      intro="If a server is unreachable, Swarmdeck skips it and tells you."
       consequences={undoConsequences(setup, names)}
       typedName={deletesSwarm ? setup.choices.name : null}
       confirm="Undo setup"

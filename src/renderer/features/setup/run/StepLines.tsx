@@ -1,4 +1,4 @@
-// Lists a run's steps with their status and progress messages.
+// Lists the steps of a swarm setup with their status and progress messages.
 import type { OperationStep } from '../../../../shared/model/operation.ts'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
 import type { LabeledStatus } from '../../../ui/status.ts'
@@ -14,7 +14,7 @@ const states: Readonly<Record<OperationStep['state'], LabeledStatus>> = {
 
 export interface StepLinesProps {
   readonly steps: readonly OperationStep[]
-  /** Names the list for screen readers. */
+  /** The server or swarm that the steps belong to. Screen readers announce it as "Steps for …". */
   readonly subject: string
 }
 

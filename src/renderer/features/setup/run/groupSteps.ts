@@ -1,6 +1,6 @@
 // Groups the steps of a running setup by server.
-// The server is taken from the planned step with the same title. As a fallback, the title is searched for a
-// server name.
+// An operation's steps have no server ID, so each step is matched by title to a planned step or fix, which
+// does have a server ID. If nothing matches, the title is searched for a server name.
 import type { Operation, OperationStep } from '../../../../shared/model/operation.ts'
 import type { Setup } from '../../../../shared/model/setup.ts'
 
@@ -33,7 +33,7 @@ export function groupSteps(
   return { byMachine, others }
 }
 
-/** Matches the name only as a whole word. */
+/** Whether `text` contains `name` as a whole word. For example, `fra-1` does not match `fra-10`. */
 export const mentions = (text: string, name: string): boolean => {
   const index = text.indexOf(name)
   return (

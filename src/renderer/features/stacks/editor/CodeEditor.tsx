@@ -1,4 +1,5 @@
-// A React wrapper for CodeMirror. Each file has its own editor state, preserving undo history, folds and cursor.
+// A React wrapper for CodeMirror. Each file has its own editor state, so its undo history, folded regions and
+// cursor position are preserved when the user switches files.
 import {
   autocompletion,
   closeBrackets,
@@ -56,7 +57,7 @@ const searchPhrases = {
 /** Marks changes that come from the `text` prop, so that they do not trigger `onChange`. */
 const externalChange = Annotation.define<boolean>()
 
-/** A cursor position. Pass a new object to jump to the same position again. */
+/** A position to move the cursor to. Compared by identity, so pass a new object to repeat the same jump. */
 export interface JumpTarget {
   readonly file: string
   readonly line: number
@@ -133,10 +134,10 @@ export function CodeEditor(props: CodeEditorProps) {
   useEffect(() => {
     const editor = view.current
     if (editor === null || jump === null || jump.file !== path) return
-    const at = offsetOf(editor.state.doc, jump.line, jump.column)
+    const offset = offsetOf(editor.state.doc, jump.line, jump.column)
     editor.dispatch({
-      selection: EditorSelection.cursor(at),
-      effects: EditorView.scrollIntoView(at, { y: 'center' }),
+      selection: EditorSelection.cursor(offset),
+      effects: EditorView.scrollIntoView(offset, { y: 'center' }),
     })
     editor.focus()
   }, [jump, path])
@@ -287,7 +288,8 @@ function createExtensions(
         scheduleChange(update.state.doc)
     }),
     EditorView.domEventHandlers({ blur: flushChange }),
-    // Flush pending edits on destroy, because leaving the page or switching files does not always fire a blur event.
+    // Report any debounced edit before the editor is destroyed. Leaving the page or switching files does not
+    // always fire a blur event.
     ViewPlugin.define(() => ({ destroy: flushChange })),
   ]
 }
@@ -314,10 +316,13 @@ const composeSupport = (latestProps: LatestPropsRef): Extension => [
   composeHover,
 ]
 
-/** Clamps the position to the document, which may have changed since the position was computed. */
+/**
+ * Converts a 1-based line and column to a document offset. Out-of-range positions are clamped, because the user
+ * may have edited the text since the position was computed.
+ */
 function offsetOf(doc: Text, line: number, column: number): number {
-  const at = doc.line(Math.min(Math.max(1, line), doc.lines))
-  return Math.min(at.from + Math.max(0, column - 1), at.to)
+  const docLine = doc.line(Math.min(Math.max(1, line), doc.lines))
+  return Math.min(docLine.from + Math.max(0, column - 1), docLine.to)
 }
 
 const lintSeverity = { error: 'error', warning: 'warning', note: 'info' } as const

@@ -1,4 +1,4 @@
-// Lists a stack's files: Compose files in merge order, then all other files.
+// Lists a stack's files. The Compose files come first, in the order in which they are merged.
 import { ActionIcon, Button, FileButton, Menu, TextInput } from '@mantine/core'
 import { IconDots, IconFilePlus, IconUpload } from '@tabler/icons-react'
 import type { ComposeProblem, StackCheck, StackFile, StackSource } from '../../../../shared/model/stack.ts'

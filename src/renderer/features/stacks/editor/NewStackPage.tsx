@@ -1,4 +1,5 @@
-// Starts a new stack from an empty file, a template, uploaded files, a folder on the Swarmdeck host, or Git.
+// The page for creating a stack from an empty file, a template, uploaded files, a Git repository, or a folder
+// on the computer that runs Swarmdeck.
 import { Button, FileButton } from '@mantine/core'
 import { useMutation, useQuery } from '@tanstack/react-query'
 import { useState, type DragEvent, type ReactNode } from 'react'
@@ -35,9 +36,9 @@ import { useGlobalRoleBlock } from '../../actions/useBlocked.ts'
 
 export interface NewStackPageProps {
   readonly connectionId: string
-  /** Null if there is no draft, and empty if the draft has no name yet. */
+  /** The name of the user's undeployed draft. Null if there is no draft, and empty if the draft has no name. */
   readonly draftName: string | null
-  /** @param name the suggested stack name; may be empty */
+  /** Called with the new stack's files and a suggested stack name, which may be empty. */
   readonly onStart: (source: StackSource, name: string) => void
 }
 
@@ -60,7 +61,7 @@ export function NewStackPage({ connectionId, draftName, onStart }: NewStackPageP
             }
           >
             <p className={classes.quiet}>
-              This draft is not deployed yet. Starting another stack replaces it.
+              This draft is not deployed yet. If you start another stack, the draft is discarded.
             </p>
           </Panel>
         )}
@@ -132,7 +133,8 @@ async function readStackSource(chosen: readonly ChosenFile[]): Promise<StackSour
 
 function FromFiles({ onStart }: { readonly onStart: StartHandler }) {
   const [isOver, setOver] = useState(false)
-  // In the desktop app, `FromFolder` handles folder selection, because the native dialog returns the folder's path.
+  // The desktop app hides this panel's "Choose a folder" button, because the `FromFolder` panel already offers
+  // a native folder dialog.
   const hasNativeChooser = usePathChooser() !== null
   const read = useMutation({
     mutationFn: async (pending: Promise<Selection>) => {
@@ -295,7 +297,7 @@ interface SourcePanelProps<Values, Data> {
   readonly onSubmit: SubmitHandler<Data>
   /** The credentials form, shown if the repository is private. */
   readonly login?: ReactNode
-  /** Called when the user picks one of the Compose files that the error suggests. */
+  /** If reading fails, the error may list Compose files to choose from. Called when the user picks a file. */
   readonly onChoice?: (path: string) => void
   readonly children: ReactNode
 }

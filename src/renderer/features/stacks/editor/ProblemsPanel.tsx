@@ -7,7 +7,7 @@ import { formatProblemCounts } from './problemOrder.ts'
 import classes from './Editor.module.css'
 
 export interface ProblemsPanelProps {
-  /** Must already be sorted. */
+  /** Shown in the given order. Use `sortProblems` to sort them first. */
   readonly problems: readonly ComposeProblem[]
   /** False while the files are still being checked. */
   readonly isCurrent: boolean

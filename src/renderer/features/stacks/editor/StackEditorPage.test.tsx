@@ -143,7 +143,7 @@ describe('an existing stack', () => {
     expect(screen.getByText('revision 3')).toBeVisible()
   })
 
-  it('opens with an export and its caveats if it was deployed outside Swarmdeck', async () => {
+  it('opens with files generated from the running stack if it was deployed outside Swarmdeck', async () => {
     renderEditor('/c/c1/stacks/shop/edit', {
       'stacks.revisions': () => [],
       'stacks.export': () => ({
@@ -171,7 +171,7 @@ describe('an existing stack', () => {
     expect(readDraft(key)?.source.files[0]?.text).toContain('mine')
   })
 
-  it('offers another path if the newest files cannot be read, and plans the files from there', async () => {
+  it('asks for another Git path if the latest files cannot be read, and plans with the new path', async () => {
     const git = { url: '/srv/shop', ref: 'main', path: 'old', commit: 'a'.repeat(40) }
     const moved = source('services: {a: {image: moved}}')
     const view = renderEditor('/c/c1/stacks/shop/edit?step=plan&files=newest', {

@@ -71,8 +71,8 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
   const { data } = sourceQuery
   const [search, setSearch] = useSearchParams()
   const operations = useOperations()
-  // After a successful deploy, load the latest revision instead of the draft, because drafts are stored without
-  // their secret variables. After a failed deploy, keep the draft.
+  // Once the draft has been deployed successfully, replace it with the revision that the deploy created. A
+  // saved draft lacks the secret variables, but the revision has them. If the deploy failed, keep the draft.
   const isDraftDeployed = draft !== null && search.get('step') !== 'deploy' && isDeployed(draft, operations)
   useEffect(() => {
     if (!isDraftDeployed) return
@@ -95,7 +95,8 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
     refetchOnWindowFocus: false,
     retry: false,
   })
-  // The latest commit replaces any local edits. The user can undo this.
+  // Replaces the draft with the latest files from Git or the template. If the draft has edits, `discard` lets
+  // the user undo this.
   const replaceFiles = (source: StackSource) => {
     if (draft !== null && !isDraftDeployed && isDirty(draft)) discard(address.editStack(connectionId, stack))
     setDraft({ name: stack, source, begun: '' })
@@ -134,7 +135,7 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
             >
               <p className={classes.quiet}>
                 The change takes effect when you deploy the plan. The stack keeps its variables, secrets and
-                rules.
+                automation rules.
               </p>
             </RepositoryForm>
           </div>

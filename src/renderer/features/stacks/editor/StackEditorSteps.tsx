@@ -1,5 +1,5 @@
-// Switches between the edit, plan and deploy steps. The step is stored in the URL so that Back works. The editor
-// stays mounted during the other steps to preserve its undo history and cursor position.
+// Switches between the edit, plan and deploy steps. The step is stored in the URL so that the Back button works.
+// The editor stays mounted during the other steps to preserve its undo history and cursor position.
 import { Button } from '@mantine/core'
 import { IconCode } from '@tabler/icons-react'
 import { useState, type ReactNode } from 'react'
@@ -37,7 +37,7 @@ export function StackEditorSteps(props: StackEditorStepsProps) {
   const name = stack ?? draft.name.trim()
   const step = search.get('step')
   const operationId = search.get('operation')
-  // Without a step, the URL of a new stack shows the start page.
+  // For a new stack, always put a step in the URL. Otherwise `NewStackPage` would be shown instead of the editor.
   const goTo = (next: Readonly<Record<string, string>>) =>
     setSearch(stack === null ? { step: 'edit', ...next } : next)
   const showLocation = (place: ComposeLocation) => {
@@ -91,7 +91,8 @@ export function StackEditorSteps(props: StackEditorStepsProps) {
           onCancel={() => goTo({})}
           onAccepted={(accepted) => {
             const key = draftKey(connectionId, stack)
-            // Store the operation ID in the draft only if the files have not been edited since the deploy was submitted.
+            // Link the draft to the deploy, so that the draft is deleted if the deploy succeeds. Skip this if the user
+            // has edited the files since submitting them, because those edits would be lost.
             if ((readDraft(key) ?? draft).source === draft.source)
               onDraft({ ...draft, operation: accepted.id })
             moveDraft(key, draftKey(connectionId, name))

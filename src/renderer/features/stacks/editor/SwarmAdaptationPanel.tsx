@@ -64,7 +64,7 @@ export function SwarmAdaptationPanel({ stack, source, onApply, onShow, onClose }
   const choose = (id: string, patch: AdaptChoices[string]) =>
     setChoices({ ...choices, [id]: { ...choices[id], ...patch } })
   const adaptations = (query.data?.adaptations ?? []).toSorted(byPosition(source))
-  const on = adaptations.filter((each) => each.on).length
+  const enabledCount = adaptations.filter((each) => each.on).length
   return (
     <aside className={classes.adapt} aria-label="Adapt to the swarm">
       <header>
@@ -98,12 +98,14 @@ export function SwarmAdaptationPanel({ stack, source, onApply, onShow, onClose }
       <footer>
         <Button
           size="md"
-          disabled={query.data === undefined || query.isFetching || debouncedChoices !== choices || on === 0}
+          disabled={
+            query.data === undefined || query.isFetching || debouncedChoices !== choices || enabledCount === 0
+          }
           onClick={() => {
             if (query.data !== undefined) onApply(query.data.source)
           }}
         >
-          {on === 1 ? 'Apply 1 change' : `Apply ${on} changes`}
+          {enabledCount === 1 ? 'Apply 1 change' : `Apply ${enabledCount} changes`}
         </Button>
       </footer>
     </aside>
@@ -209,7 +211,7 @@ interface BuildButtonProps {
   readonly adaptation: Adaptation
   /** The image name currently in the input. */
   readonly image: string
-  /** Called if the user changes the name in the build dialog. */
+  /** Called if the user changes the image name in the build dialog. */
   readonly onImage: (image: string) => void
 }
 

@@ -1,4 +1,4 @@
-// Points out a Compose file that was added to the stack but is not deployed.
+// Warns if one of the stack's files defines services but is neither merged nor referenced by another file.
 import { Button } from '@mantine/core'
 import { useState } from 'react'
 import type { StackSource } from '../../../../shared/model/stack.ts'
@@ -7,7 +7,7 @@ import classes from './Editor.module.css'
 
 interface UnusedFileNoticeProps {
   readonly source: StackSource
-  /** Files that the last deploy already had are not reported again. */
+  /** The files of the last deploy. The warning is shown only for files that were added since then. */
   readonly deployed: StackSource | undefined
   readonly onChange: (source: StackSource, open: string) => void
 }

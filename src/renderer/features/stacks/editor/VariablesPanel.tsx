@@ -1,4 +1,5 @@
-// Lists the variables that the files use, shows where each value comes from, and lets the user override it.
+// Lists the `${VARIABLE}` references in a stack's files and the source of each value. The user can override
+// any value.
 import { ActionIcon, Checkbox, TextInput } from '@mantine/core'
 import { IconX } from '@tabler/icons-react'
 import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'

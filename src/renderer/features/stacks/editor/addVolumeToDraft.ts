@@ -13,9 +13,9 @@ export interface VolumeForFile {
   readonly name: string
   /** The volume's driver options. Any password in them is replaced with a variable. */
   readonly options: Readonly<Record<string, string>>
-  /** True if the volume already exists. The stack name must not be prefixed to the name of an existing volume. */
+  /** Set this for an existing volume. Its declaration gets a `name:`, so Docker does not add the stack prefix. */
   readonly keepsName?: boolean
-  /** The password of the network share, if known. It is stored in a stack variable instead of the file. */
+  /** The password of the network share, if known. It goes into a stack variable, not into the Compose file. */
   readonly password?: string
 }
 
@@ -29,8 +29,8 @@ const withPassword = (
   password === '' ? source : { ...source, env: { ...source.env, [variable]: escapePassword(password) } }
 const defaultPasswordVariable = 'SHARE_PASSWORD'
 /**
- * Chooses the name of the variable that holds the password of a network share. Uses the default name unless
- * another share has taken it.
+ * Returns the name of the variable for a network share's password. This is `SHARE_PASSWORD`, unless the files
+ * already use that variable. In that case the name is derived from the volume name.
  */
 const variableFor = ({ files }: StackSource, { name }: VolumeForFile): string =>
   files.some(({ text }) => text.includes(`\${${defaultPasswordVariable}}`))
@@ -54,8 +54,8 @@ export function newDraftWithVolume(volume: VolumeForFile, target: string): Stack
 
 /**
  * Adds the volume to an existing stack's draft, creating the draft if needed. Throws if the files cannot be read.
- * @param mount the service to mount the volume in (as named in the file) and the target path. If null, the
- * volume is declared but not mounted.
+ * @param mount The service (without the stack prefix) and the container path. If null, the volume is declared
+ * but not mounted.
  */
 export async function draftWithVolume(
   from: {

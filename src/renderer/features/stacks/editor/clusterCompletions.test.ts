@@ -53,7 +53,7 @@ describe('cluster completions', () => {
     expect(at('volumes data')).toContain('driver_opts of uploads (nfs share 10.0.0.5)')
   })
 
-  it('offer objects to a service without repeating declared ones', () => {
+  it('do not offer objects that the files already declare', () => {
     const offered = at('services web secrets []')
     expect(offered).toContain('db_password (in the cluster, declared as external)')
     expect(offered.filter((each) => each.startsWith('shop_key'))).toEqual(['shop_key (secret)'])

@@ -1,4 +1,4 @@
-// Editor completions for objects that exist in the cluster.
+// Autocomplete suggestions for the networks, secrets, configs, volumes, images and nodes in the cluster.
 import { snippet, type Completion } from '@codemirror/autocomplete'
 import { isMap, isScalar, parseDocument, type Pair } from 'yaml'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
@@ -13,7 +13,7 @@ export interface LiveNames {
   /** Image names without digests, most used first. */
   readonly images: readonly string[]
   readonly nodes: readonly Pick<SwarmNode, 'hostname' | 'labels' | 'os' | 'architecture'>[]
-  /** Saved share profiles, which can be inserted as volume options. */
+  /** The user's saved network shares. Autocomplete can insert a share's settings as `driver_opts`. */
   readonly shares: readonly { readonly name: string; readonly share: Share }[]
 }
 
@@ -31,7 +31,10 @@ type Kind = 'networks' | 'secrets' | 'configs' | 'volumes'
 const kinds: readonly string[] = ['networks', 'secrets', 'configs', 'volumes'] satisfies Kind[]
 const isKind = (key: string | undefined): key is Kind => key !== undefined && kinds.includes(key)
 
-/** @param declared names that the files already declare, by section */
+/**
+ * @param path The YAML keys that lead to the cursor, with `[]` for a list item.
+ * @param declared The names that the files already declare. They are not suggested as external objects.
+ */
 export function getClusterCompletions(
   path: readonly string[],
   live: LiveNames,
@@ -127,7 +130,7 @@ const asVolumeOptions = ({ name, share }: LiveNames['shares'][number]): Completi
 })
 
 export interface Declaration {
-  /** Offset in the text. */
+  /** The character offset at which to insert the text. */
   readonly from: number
   readonly insert: string
 }

@@ -9,7 +9,7 @@ const mono = "'JetBrains Mono Variable', ui-monospace, monospace"
 
 const chrome = EditorView.theme({
   '&': { height: '100%', color: role('text'), backgroundColor: role('surface'), fontSize: '12px' },
-  // The focus ring is drawn outside the editor, because the gutter would cover it.
+  // Disable CodeMirror's own focus ring, which the gutter would cover. A ring is drawn outside the editor instead.
   '&.cm-focused': { outline: 'none' },
   '.cm-scroller': {
     fontFamily: mono,

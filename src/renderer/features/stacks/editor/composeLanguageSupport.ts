@@ -1,4 +1,4 @@
-// Provides autocomplete and hover help for Compose files, based on the same table of keys as the validator.
+// Provides autocomplete and hover help for Compose files. Uses the same key definitions as the Compose validator.
 import type { Completion, CompletionContext, CompletionResult } from '@codemirror/autocomplete'
 import type { EditorState } from '@codemirror/state'
 import { hoverTooltip } from '@codemirror/view'

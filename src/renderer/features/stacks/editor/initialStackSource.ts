@@ -5,9 +5,9 @@ import type { StackRevision, StackSource } from '../../../../shared/model/stack.
 
 export interface StartingSource {
   readonly source: StackSource
-  /** Null if the source was exported from the live services. */
+  /** The revision that the files come from. Null if they were generated from the running services. */
   readonly revision: StackRevision | null
-  /** Settings that the export could not represent. */
+  /** Notes about service settings that could not be expressed in the generated files. */
   readonly notes: readonly string[]
 }
 

@@ -1,4 +1,5 @@
-// Adds a volume declaration or mount to a Compose file. Edits lines directly to preserve comments, order and spacing.
+// Adds a volume declaration or mount to a Compose file. The text is edited line by line instead of being parsed
+// and serialized, which preserves the user's comments, key order and spacing.
 import { isMap, isNode, isScalar, parseDocument } from 'yaml'
 
 /** A key and the lines nested under it. */
@@ -6,7 +7,7 @@ interface Block {
   /** The zero-based line of the key. */
   readonly at: number
   readonly indent: number
-  /** The index after the last non-blank line. */
+  /** The line index just past the block. Trailing blank lines and comments are not part of the block. */
   readonly end: number
   /** The indentation of the children, or `indent + 2` if there are none. */
   readonly child: number
@@ -62,7 +63,7 @@ const insertLines = (lines: readonly string[], at: number, more: readonly string
   ...lines.slice(at),
 ]
 
-/** Preserves the file's line endings. */
+/** Applies `change` to the lines of `text`. Keeps the file's line endings and drops trailing blank lines. */
 function editLines(text: string, change: (lines: readonly string[]) => readonly string[]): string {
   const ending = text.includes('\r\n') ? '\r\n' : '\n'
   const lines = text.split(/\r?\n/)
@@ -94,22 +95,26 @@ export const withVolume = (text: string, name: string, entry: readonly string[])
   insertIntoFlowMapping(text, name, entry) ??
   editLines(text, (lines) => {
     const volumes = findBlock(lines, 'volumes', topLevel(lines))
-    const own = (indent: number): string[] => [
+    const declaration = (indent: number): string[] => [
       `${spaces(indent)}${name}:`,
       ...entry.map((line) => `${spaces(indent + 2)}${line}`),
     ]
-    if (volumes === null) return [...lines, ...(lines.length === 0 ? [] : ['']), 'volumes:', ...own(2)]
+    if (volumes === null)
+      return [...lines, ...(lines.length === 0 ? [] : ['']), 'volumes:', ...declaration(2)]
     const { at, child, end } = volumes
     const value = valueAt(lines[at] ?? '')
     if (value !== '' && /^(?:\{\s*\}|null|~)$/.test(value))
-      return [...lines.slice(0, at), 'volumes:', ...own(2), ...lines.slice(at + 1)]
+      return [...lines.slice(0, at), 'volumes:', ...declaration(2), ...lines.slice(at + 1)]
     const existing = findBlock(lines, name, { from: at + 1, to: end, indent: child })
     if (existing !== null)
-      return [...lines.slice(0, existing.at), ...own(child), ...lines.slice(existing.end)]
-    return insertLines(lines, end, own(child))
+      return [...lines.slice(0, existing.at), ...declaration(child), ...lines.slice(existing.end)]
+    return insertLines(lines, end, declaration(child))
   })
 
-/** Mounts the volume in the service. Does nothing if the file does not define the service. */
+/**
+ * Mounts the volume in the service. Does nothing if the file does not define the service, or defines it in a
+ * form that cannot be edited line by line, such as `web: { image: nginx }`.
+ */
 export const withMount = (text: string, service: string, volume: string, target: string): string =>
   editLines(text, (lines) => {
     const services = findBlock(lines, 'services', topLevel(lines))

@@ -1,15 +1,15 @@
-// Reads selected or dropped files into a stack source.
+// Reads the files that the user selects or drops, and builds a `StackSource` from them.
 import { AppError } from '../../../../shared/errors.ts'
 import type { StackFile, StackSource } from '../../../../shared/model/stack.ts'
 import { decodeUtf16Yaml } from '../../../../shared/text/utf16.ts'
 import { isYaml } from './sourceEdits.ts'
 
-/** Matches the limit in the main process. */
+/** The main process enforces the same limit. */
 const MAX_FILE_BYTES = 5 * 2 ** 20
 const MAX_TOTAL_BYTES = 8 * 2 ** 20
 const MAX_FILES = 500
 
-/** `path` is relative to the selected folder, or just the name if single files were selected. */
+/** `path` is relative to the selected folder. For an individually selected file, it is the file name. */
 export interface ChosenFile {
   readonly path: string
   readonly file: File
@@ -21,7 +21,7 @@ export interface Selection {
   readonly folderName: string
 }
 
-/** @throws AppError `input.invalid` if a size or count limit is exceeded */
+/** Throws `input.invalid` if there are too many files or they are too large. */
 export async function readFiles(chosen: readonly ChosenFile[]): Promise<readonly StackFile[]> {
   if (chosen.length > MAX_FILES)
     throw new AppError(
@@ -90,7 +90,7 @@ export function sourceOfFiles(files: readonly StackFile[]): StackSource | null {
 
 const baseName = (path: string): string => path.slice(path.lastIndexOf('/') + 1)
 
-/** Reads a file input, and strips the selected folder's name from the paths. */
+/** Converts the files of an `<input type="file">`. Paths become relative to the selected folder, if any. */
 export function selectionFromFiles(list: Iterable<File>): Selection {
   const all = [...list].map((file) => {
     const [folderName = '', ...names] = (file.webkitRelativePath || `/${file.name}`).split('/')

@@ -38,7 +38,7 @@ describe('editing a source', () => {
 })
 
 describe('selected files', () => {
-  it('are rooted at the least nested Compose file, which is merged with its override', () => {
+  it('use the topmost Compose file as the main file and merge its override file', () => {
     const found = sourceOfFiles([
       file('shop/docker-compose.override.yml'),
       file('shop/docker-compose.yml'),

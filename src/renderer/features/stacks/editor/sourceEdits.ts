@@ -1,4 +1,4 @@
-// Immutable edits to a stack's source: files, merge order, variables and profiles.
+// Functions that edit a stack's files, merge order, variables and profiles. They never mutate the source.
 import { byName } from '../../../../shared/text/naturalSort.ts'
 import type { StackFile, StackSource } from '../../../../shared/model/stack.ts'
 
@@ -60,7 +60,7 @@ export function validatePath(
   return null
 }
 
-/** Adds a file to the list of Compose files to merge, or removes it. The last Compose file cannot be removed. */
+/** Adds a file to the list of merged Compose files, or removes it. The list always keeps at least one file. */
 export function withMerged(source: StackSource, path: string, merged: boolean): StackSource {
   const others = source.compose.filter((each) => each !== path)
   if (merged) return { ...source, compose: [...others, path] }
@@ -75,7 +75,7 @@ export function moveFileUp(source: StackSource, path: string): StackSource {
   return { ...source, compose }
 }
 
-/** @param value null resets the variable to its value from the files */
+/** Overrides a variable's value. Pass null to remove the override. */
 export function withValue(source: StackSource, name: string, value: string | null): StackSource {
   const { [name]: _old, ...others } = source.env
   return { ...source, env: value === null ? others : { ...others, [name]: value } }
@@ -92,7 +92,7 @@ export function withProfile(source: StackSource, profile: string, on: boolean): 
   return { ...source, profiles: on ? [...others, profile] : others }
 }
 
-/** Compose files in merge order, then the others by path. */
+/** Returns the Compose files in merge order, followed by all other files sorted by path. */
 export function orderedFiles(source: StackSource): readonly StackFile[] {
   const merged = source.compose.flatMap((path) => fileOf(source, path) ?? [])
   const others = source.files

@@ -9,7 +9,7 @@ const stackDraft = z.object({
   /** The stack name that the user entered, which may not be valid yet. */
   name: z.string(),
   source: stackSource,
-  /** The fingerprint of the initial source, used to detect changes. */
+  /** A hash of the source from when editing started. If the current hash differs, the draft has edits. */
   begun: z.string(),
   /** The ID of the operation that deploys this version of the draft. */
   operation: z.string().optional(),
@@ -24,7 +24,7 @@ export interface StackDraft {
 const drafts = new Map<string, StackDraft>()
 const storageKey = (key: string): string => `swarmdeck.stackDraft.${key}`
 
-/** @param stack null for a new stack */
+/** Pass null as `stack` for a stack that has not been deployed yet. */
 export const draftKey = (connectionId: string, stack: string | null): string =>
   `${connectionId}/${stack ?? '+new'}`
 
@@ -78,7 +78,7 @@ export function deleteDraft(key: string): void {
   sessionStorage.removeItem(storageKey(key))
 }
 
-/** Moves a draft to another storage key. Used when a new stack gets its name, which is part of the key. */
+/** Called when a new stack is first deployed, because its draft is stored under the stack name from then on. */
 export function moveDraft(from: string, to: string): void {
   const draft = readDraft(from)
   if (draft !== null && from !== to) saveDraft(to, draft)
@@ -110,7 +110,10 @@ function hashOf(source: StackSource): string {
   return `${source.files.length}.${hash >>> 0}`
 }
 
-/** Returns true if the draft was deployed successfully. If the draft has no edits, a failed deploy counts too. */
+/**
+ * Returns true if the draft is no longer needed because its deploy succeeded. Also returns true if the deploy
+ * failed but the draft has no edits worth keeping.
+ */
 export function isDeployed(
   draft: StackDraft,
   operations: readonly Pick<Operation, 'id' | 'state'>[],
@@ -122,13 +125,15 @@ export function isDeployed(
 
 export const isDirty = (draft: StackDraft): boolean => fingerprint(draft.source) !== draft.begun
 
-/** Errs on the side of treating a variable as secret. At worst, the user must enter it again after a reload. */
+/** Deliberately broad: a false positive only means that the user must enter the value again after a reload. */
 const isSensitive = (name: string, value?: string): boolean => mayBeSecret(name, value) || /key/i.test(name)
 
 /**
- * Removes files and variables that may contain secrets. After a reload, validation reports them as missing.
- * Normally, `.env` is stored with its secret values removed. If a service also loads `.env`, validation would
- * not notice the missing values, so the whole file is omitted.
+ * Returns the source without the files and variables that may contain secrets, for saving in session storage.
+ * After a reload, validation reports them as missing.
+ *
+ * `.env` is normally saved with only its secret values removed. But if a service loads it with `env_file`,
+ * validation would not notice the missing values. In that case the whole file is omitted.
  */
 export function toStorableSource(source: StackSource): StackSource {
   const files = source.files.flatMap((file) => storedFile(source, file) ?? [])
@@ -163,7 +168,7 @@ function storedFile(source: StackSource, file: StackFile): StackFile | null {
   return isReferenced || file.path.endsWith('.env') ? file : null
 }
 
-/** Replaces `NAME=secret` with `NAME`. A multiline value is always treated as a private key. */
+/** Replaces `NAME=secret` with `NAME`. Multiline values are always removed, because they may be private keys. */
 const redactEnvFile = (text: string): string =>
   text.replace(
     /^([\s#]*(?:export\s+)?([^\s=:#'"]+))[^\S\n]*[=:][^\S\n]*((["'])(?:(?!\4)[^\\]|\\[^])*\4.*|.*)$/gm,

@@ -18,8 +18,8 @@ interface DraftState {
   readonly draft: StackDraft | null
   readonly setDraft: (draft: StackDraft | null) => void
   /**
-   * Deletes the draft and shows a notification with Undo.
-   * @param path the editor URL that Undo opens
+   * Deletes the draft and shows a notification with an Undo button. The button restores the draft and navigates
+   * to `path`.
    */
   readonly discard: (path: string) => void
 }
@@ -70,7 +70,7 @@ export function useDraft(key: string): DraftState {
   }
 }
 
-/** @param name the stack name, which may be empty */
+/** `name` is the stack name, or empty if the user has not chosen a name yet. */
 export const createDraft = (source: StackSource, name: string): StackDraft => ({
   name,
   source,

@@ -1,4 +1,4 @@
-// Collects names for editor completion from the last validation result and from the cluster.
+// Collects the names that the editor's autocomplete suggests, from the stack's files and from the cluster.
 import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
 import type { StackCheck } from '../../../../shared/model/stack.ts'

@@ -1,11 +1,12 @@
-// Finds the key path at a cursor position. Uses only indentation, because half-typed YAML often does not parse.
+// Finds the YAML keys that enclose the cursor. Uses indentation instead of a parser, because YAML is often
+// invalid while the user is typing.
 
 export interface YamlPosition {
   /** The parent keys, such as `['services', 'web', 'ports', '[]']`. Excludes the key at the cursor. */
   readonly path: readonly string[]
   /** Whether the cursor is on a key or on the value of `key`. */
   readonly at: 'key' | 'value'
-  /** Null if the cursor is on a key or a list item. */
+  /** The key whose value the cursor is in. Null if the cursor is on a key or a list item. */
   readonly key: string | null
   /** The text of the key or value before the cursor. */
   readonly typed: string
@@ -23,7 +24,7 @@ interface Segment {
 
 const keyPattern = /^("[^"]*"|'[^']*'|[^\s#:'"{}[\],&*!|>%@`-][^:#]*?|-[^\s:#][^:#]*?|<<)\s*:(?=\s|$)/
 
-/** Splits a line into its list dashes and key, from left to right. */
+/** Splits a line into the nesting levels that it opens. For example, `- name: x` opens a list item and a key. */
 export function segmentsOf(line: string): readonly Segment[] {
   const found: Segment[] = []
   let at = line.length - line.trimStart().length
@@ -75,7 +76,10 @@ export function getYamlPosition(
   return { path, at: 'key', key: null, typed: text.slice(start, column), from: start }
 }
 
-/** Finds the parent keys of a line that starts at `indent`. List items may have the same indentation as their key. */
+/**
+ * Finds the parent keys of a line that is indented by `indent`. `isItem` matters because YAML allows a list item
+ * to have the same indentation as its parent key.
+ */
 function findParents(
   lineAt: (line: number) => string,
   line: number,

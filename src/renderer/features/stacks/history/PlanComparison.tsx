@@ -1,4 +1,5 @@
-// Compares the deploys of two revisions. Shows both outcomes and one row for each changed resource.
+// Compares the changes that two deploys made. The table has a column for each deploy and a row for each
+// resource that either deploy changed.
 import type { PlanItem, StackPlan, StackRevision } from '../../../../shared/model/stack.ts'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { SimpleTable, type SimpleColumn } from '../../../ui/SimpleTable.tsx'

@@ -72,7 +72,7 @@ it('shows an empty state for a stack that was deployed outside Swarmdeck', async
   expect(screen.getByRole('link', { name: 'Edit shop' })).toBeVisible()
 })
 
-it('files that differ come first', () => {
+it('lists changed files first', () => {
   const left = {
     ...source('a'),
     files: [...source('a').files, { path: 'x', text: '', encoding: 'utf8' as const }],

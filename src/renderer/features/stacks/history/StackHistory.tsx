@@ -151,7 +151,7 @@ function Revisions({ connectionId, stack, revisions }: RevisionsProps) {
 interface RollBackButtonProps {
   readonly to: string
   readonly number: number
-  /** True for the current revision, even if the stack has been changed manually since. */
+  /** True if this is the latest revision and its deploy succeeded. Manual changes since then are ignored. */
   readonly isLive: boolean
 }
 

@@ -40,8 +40,8 @@ export function RestorePage() {
       ? `The editor has undeployed changes to ${stack}. Discard them first`
       : null
   const edit = () => {
-    // These files differ from the latest revision, so set `begun` to an empty fingerprint to mark the draft as
-    // edited.
+    // These files may differ from the latest revision, so the draft must count as edited. An empty `begun` never
+    // matches the hash of the files.
     saveDraft(draftKey(connectionId, stack), { name: stack, source, begun: '' })
     void navigate(address.editStack(connectionId, stack))
   }

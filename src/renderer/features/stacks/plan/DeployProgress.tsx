@@ -1,4 +1,4 @@
-// Shows a running or finished deploy: its steps, the current state of the services, and next actions.
+// Shows the steps of a running or finished deploy and the current state of the stack's services.
 import { Button } from '@mantine/core'
 import { useState } from 'react'
 import { Link } from 'react-router'
@@ -53,8 +53,8 @@ export function DeployProgress(props: DeployProgressProps) {
           </Button>
         }
       >
-        Swarmdeck has restarted, or the deploy was cleared from the list. See the stack’s history for the
-        outcome.
+        Swarmdeck has restarted, or the deploy was cleared from the list of operations. See the stack’s
+        history for the outcome.
       </EmptyState>
     )
   }

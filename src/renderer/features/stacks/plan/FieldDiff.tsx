@@ -1,4 +1,4 @@
-// A before-and-after table of a plan item's fields. Only the changed part of each value is highlighted.
+// A before-and-after table for one resource in a deploy plan. Only the changed part of each value is highlighted.
 import { Button } from '@mantine/core'
 import { useState } from 'react'
 import type { PlanField, PlanItem } from '../../../../shared/model/stack.ts'

@@ -43,7 +43,7 @@ export function PlanBody({ plan, onShow, files }: PlanBodyProps) {
   )
 }
 
-/** Prefers changed items over unchanged ones, and services over other resources. */
+/** Picks the initially selected item. Prefers changed items, and prefers services over other resources. */
 function getDefaultItem(plan: StackPlan): PlanItem | null {
   const { items } = plan
   const services = items.filter((item) => item.kind === 'service')

@@ -1,4 +1,4 @@
-// The icon for a plan item's change: create, update, replace, remove or leave unchanged.
+// An icon that shows whether a deploy will create, update, replace, remove or keep a resource.
 import { IconArrowsExchange, IconEqual, IconMinus, IconPencil, IconPlus } from '@tabler/icons-react'
 import type { PlanItem } from '../../../../shared/model/stack.ts'
 import { getVerbLabel } from './planLabels.ts'

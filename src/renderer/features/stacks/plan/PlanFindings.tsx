@@ -17,7 +17,7 @@ import classes from './Plan.module.css'
 
 export interface PlanFindingsProps {
   readonly findings: readonly PlanFinding[]
-  /** Opens the editor at the location. Omit it if the files cannot be edited. */
+  /** Opens the editor at a problem's location. Omit this prop if the files cannot be edited. */
   readonly onShow?: (place: ComposeLocation) => void
   readonly files?: EditableFiles | undefined
 }
@@ -78,7 +78,7 @@ export function PlanFindings({ findings, onShow, files }: PlanFindingsProps) {
   )
 }
 
-/** Creates a missing external secret or config, then refreshes the plan. */
+/** Opens a dialog to create an external secret or config that the stack needs. The plan then refreshes. */
 function CreateMissingButton({ finding: { code, item } }: { readonly finding: PlanFinding }) {
   const connectionId = useClusterSelect(({ connection }) => connection.id)
   const queryClient = useQueryClient()

@@ -1,4 +1,4 @@
-// A selectable list of a plan's items, grouped by kind, with an icon for each planned change.
+// Lists the resources in a deploy plan, grouped by kind. The user selects a resource to see its changes.
 import { byName } from '../../../../shared/text/naturalSort.ts'
 import type { PlanFinding, PlanItem, StackPlan } from '../../../../shared/model/stack.ts'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'

@@ -90,7 +90,7 @@ describe('a plan', () => {
     ])
   })
 
-  it('for a revision sets a default for pruning, which the user can override', async () => {
+  it('suggests whether to remove services in a rollback, and lets the user override it', async () => {
     const view = renderCluster(
       <PlanStep
         connectionId="c1"
@@ -189,7 +189,7 @@ describe('a plan', () => {
     expect(screen.queryByText(finding.message)).toBeNull()
   })
 
-  it('for invalid files shows each problem with its location', async () => {
+  it('lists each problem with its location if the files are invalid', async () => {
     renderPlan({
       'stacks.plan': () =>
         Promise.reject(
@@ -227,7 +227,7 @@ describe('a plan', () => {
   })
 })
 
-describe('a plan that leaves data behind', () => {
+describe('a plan that would run services without their current data', () => {
   it('is deployed only after the checkbox is selected', async () => {
     const dataRisks = [{ service: 'shop_db', volumes: ['db'], text: 'It moves.', detail: '' }]
     const run = vi.fn(() => operation())

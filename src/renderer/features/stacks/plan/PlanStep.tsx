@@ -40,9 +40,9 @@ export interface PlanStepProps {
   readonly choices?: PlanOptions
   /** Renders the page header. `note` shows when the plan was computed. */
   readonly renderHead: (note: ReactNode) => ReactNode
-  /** Opens the editor at the location. Omit it if the files cannot be edited. */
+  /** Opens the editor at a problem's location. Omit this prop if the files cannot be edited. */
   readonly onShow?: (place: ComposeLocation) => void
-  /** Called when a quick fix changes the files. The parent must pass the new files in the `planned` prop. */
+  /** Called when a button such as "Rename in file" edits the files. The parent must then update `planned`. */
   readonly onSource?: (source: StackSource) => void
   readonly onCancel: () => void
   readonly onAccepted: (operation: Operation) => void
@@ -176,7 +176,7 @@ interface PlanErrorProps {
   readonly onShow?: (place: ComposeLocation) => void
 }
 
-/** Shown if planning fails. Problems in the files are listed as findings. */
+/** Shown if no plan could be created. If the cause is invalid files, also lists each problem in the files. */
 function PlanError({ error, onRetry, onShow }: PlanErrorProps) {
   const problems = problemsOf(error)
   return (
@@ -222,7 +222,10 @@ function problemsOf(error: AppErrorData): readonly PlanFinding[] {
 }
 
 interface PlanOptions {
-  /** Whether to remove services that are not in the files. If undefined, the backend decides (see `plan.prune`). */
+  /**
+   * Whether to remove services that are not in the files. If undefined, the backend chooses a default and
+   * returns it as `plan.prune`.
+   */
   readonly prune: boolean | undefined
   readonly resolveImage: StackPlan['resolveImage']
 }
@@ -244,7 +247,7 @@ type PlanInput = { readonly source: StackSource } | { readonly revision: string 
 function usePlan(connectionId: string, stack: string, planned: PlanInput, choices: PlanOptions): PlanState {
   const client = useClient()
   const { prune, resolveImage } = choices
-  // Recompute the plan after the user creates a missing volume.
+  // This timestamp is part of the query key, so the plan is recomputed after the user creates a missing volume.
   const lastVolumeCreation = useOperations()
     .filter(
       (each) =>

@@ -26,7 +26,7 @@ export const kindHeadings: readonly (readonly [PlanItem['kind'], string])[] = [
   ['volume', 'Volumes'],
 ]
 
-/** Strips the stack's prefix. */
+/** Returns a resource's name as written in the Compose file. For example, `shop_web` becomes `web`. */
 export const nameInFile = (stack: string, name: string): string =>
   name.startsWith(`${stack}_`) ? name.slice(stack.length + 1) : name
 

@@ -9,7 +9,10 @@ export interface WordDiff {
   readonly after: readonly DiffSegment[]
 }
 
-/** Longer values are compared only by their common prefix and suffix. */
+/**
+ * The full diff takes quadratic time. For values with more words than this, everything between the common
+ * prefix and the common suffix is highlighted instead.
+ */
 const MAX_DIFF_WORDS = 400
 
 /**
