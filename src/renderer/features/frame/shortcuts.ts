@@ -1,4 +1,4 @@
-// Global keyboard shortcuts, for the key handlers and the list in Settings.
+// Descriptions of the keyboard shortcuts, as listed in Settings and in the Keyboard dialog.
 
 export const isMac: boolean = /mac/i.test(navigator.userAgent)
 
@@ -13,7 +13,7 @@ export interface Shortcut {
 export const shortcuts: readonly Shortcut[] = [
   { keys: [commandKey, 'K'], description: 'Search or run a command' },
   { keys: [commandKey, ','], description: 'Open the settings' },
-  { keys: ['/'], description: 'Filter the table on the screen, or search in a log' },
+  { keys: ['/'], description: 'Filter the current table, or search the log' },
   {
     keys: ['L'],
     description: 'Show logs for the open or highlighted service or node',
@@ -38,7 +38,7 @@ export const shortcuts: readonly Shortcut[] = [
   { keys: ['Esc'], description: 'Close a dialog or menu' },
 ]
 
-/** Handled by the desktop app's menu. */
+/** These shortcuts work only in the desktop app. */
 export const desktopShortcuts: readonly Shortcut[] = [
   { keys: [commandKey, 'Shift', 'A'], description: 'Add a cluster' },
   { keys: [commandKey, 'N'], description: 'Open a new window' },

@@ -7,13 +7,13 @@ import { nodeStatus, serviceStatus, type Status, type LabeledStatus } from '../.
 
 export interface SidebarSummary {
   readonly count: number
-  /** Null if nothing needs attention. */
+  /** The most severe status among the objects. Null if no object needs attention. */
   readonly worst: Status | null
-  /** The label for `worst`. */
+  /** The text that describes the most severe status, such as "Packet loss". */
   readonly word: string | null
 }
 
-/** Most severe first. Healthy and intentionally stopped objects are not flagged. */
+/** The statuses that the sidebar flags, most severe first. It ignores healthy and stopped objects. */
 const statusesBySeverity: readonly Status[] = ['bad', 'warn', 'hold', 'busy']
 
 type SummaryInput = ClusterObjects & { readonly health?: ClusterHealth | null }

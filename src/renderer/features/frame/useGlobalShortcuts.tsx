@@ -1,4 +1,5 @@
-// Global keyboard shortcuts. Includes back and forward, which Electron does not provide.
+// Registers the global keyboard shortcuts. Unlike a browser, Electron has no shortcuts for back and forward,
+// so they are added here.
 import { useHotkeys } from '@mantine/hooks'
 import { useNavigate } from 'react-router'
 import { address } from '../../api/addresses.ts'

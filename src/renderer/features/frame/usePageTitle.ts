@@ -2,7 +2,10 @@
 import { useEffect } from 'react'
 import { matchPath } from 'react-router'
 
-/** Window titles by cluster route. The first match wins. `:name` stands for the object that the page shows. */
+/**
+ * The window title for each cluster page, by URL pattern. The first matching pattern is used. In a title,
+ * `:name` is replaced with the name of the object that the page shows.
+ */
 const clusterTitles: readonly (readonly [route: string, title: string])[] = [
   ['overview', 'Overview'],
   ['topology', 'Topology'],

@@ -30,14 +30,14 @@ import { NodeCells } from './NodeCells.tsx'
 import { imageStatus, isRebuilt, registryOf, formatRollbackUse, usersOf } from './imageLabels.ts'
 import { useImages, useNewerTags } from './useImages.ts'
 
-/** `newer` is undefined until the registry has been checked. */
+/** `newer` holds the result of checking the registry for a newer tag. It is undefined before the check. */
 type ImageRow = Image & { readonly newer: NewerTag | undefined }
 
 const idOf = ({ id }: Image): string => id
 const nameOf = ({ name }: Image): string => name
 const byName = { column: 'image', descending: false } as const
 const newerFacetValue = 'Newer'
-/** The maximum number of services linked in the "Used by" column. The filter still searches all of them. */
+/** The "Used by" column lists at most this many names. The table filter also searches the omitted names. */
 const MAX_LINKED_USERS = 8
 const MAX_TOOLTIP_USERS = 40
 

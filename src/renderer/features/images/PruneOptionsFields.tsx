@@ -19,7 +19,7 @@ type Kind = (typeof KINDS)[number][0]
 
 interface PruneOptionsFieldsProps {
   readonly value: PruneOptions
-  /** The items of each kind that could be removed right now. */
+  /** The resources that could be removed right now, by type. Their size or count appears next to each option. */
   readonly found?: Readonly<Record<Kind, readonly SpaceItem[]>>
   /**
    * True when editing a scheduled rule. The form then also lists resource types that have nothing to remove
@@ -31,8 +31,8 @@ interface PruneOptionsFieldsProps {
 
 export function PruneOptionsFields({ value, found, isRule, onChange }: PruneOptionsFieldsProps) {
   const isOffered = (kind: Kind): boolean =>
-    // Rules normally hide the option to remove volumes. Show it if it was enabled through the API, so that the
-    // user can turn it off.
+    // The rule editor normally hides the option to remove volumes. If the option was enabled through the API,
+    // show it so that the user can turn it off.
     isRule ? kind !== 'volumes' || value.volumes : kind === 'images' || (found?.[kind].length ?? 0) > 0
   const amountOf = (items: readonly SpaceItem[]): string | number => {
     const bytes = items.reduce((sum, item) => sum + item.bytes, 0)

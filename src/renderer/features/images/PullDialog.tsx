@@ -9,7 +9,7 @@ import classes from './FreeSpace.module.css'
 
 export interface PullDialogProps {
   readonly connectionId: string
-  /** Nodes that responded are selected by default. */
+  /** The nodes that the image can be pulled to. All reachable nodes are selected by default. */
   readonly nodes: readonly NodeReadStatus[]
   readonly onTitle: (title: string) => void
   readonly onClose: () => void

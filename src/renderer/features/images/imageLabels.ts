@@ -6,7 +6,7 @@ import type { LabeledStatus } from '../../ui/status.ts'
 const needsOn = memoize((on: Image['on']): readonly ImageNeed[] => on.flatMap(({ needs }) => needs))
 const needsOf = ({ on }: Image): readonly ImageNeed[] => needsOn(on)
 
-/** `Kept` means that only a rollback needs the image. */
+/** The status is `Kept` if nothing uses the image now, but a service needs it to roll back. */
 export function imageStatus(image: Image): LabeledStatus {
   const needs = needsOf(image)
   if (needs.some(({ kind }) => kind !== 'previous')) return { status: 'ok', word: 'In use' }
@@ -21,7 +21,7 @@ const usersIn = memoize((needs: readonly ImageNeed[]) => [
   ...new Set(needs.filter(({ kind }) => kind !== 'previous').map(({ name }) => name)),
 ])
 
-/** For example, `Rollback of shop_api`. Null if no rollback needs the image. */
+/** Lists the services that need the image to roll back, as in `Rollback of shop_api`. Null if none do. */
 export function formatRollbackUse(image: Image): string | null {
   const services = [
     ...new Set(needsOf(image).flatMap(({ kind, name }) => (kind === 'previous' ? [name] : []))),
@@ -29,7 +29,10 @@ export function formatRollbackUse(image: Image): string | null {
   return services.length === 0 ? null : `Rollback of ${services.join(', ')}`
 }
 
-/** Returns tagged names such as `nginx:1.27`. Skips locally built images, which are in no registry. */
+/**
+ * Returns the names of the images to check for updates, such as `nginx:1.27`. Untagged and locally built
+ * images are skipped, because they cannot be looked up in a registry.
+ */
 export const getImagesToCheck = (images: readonly Image[]): string[] =>
   images.filter(({ tagged, on }) => tagged && on.some(({ pulled }) => pulled)).map(({ name }) => name)
 
@@ -40,7 +43,7 @@ export const isRebuilt = (image: Image, newer: NewerTag | undefined): boolean =>
   return digest !== null && digests.length > 0 && !digests.some((each) => each.endsWith(digest))
 }
 
-/** For example, `docker.io`. */
+/** Returns the registry host in an image name, or `docker.io` if the name has no host. */
 export function registryOf({ name }: Pick<Image, 'name'>): string {
   const first = name.includes('/') ? name.slice(0, name.indexOf('/')) : ''
   return /[.:]/.test(first) || first === 'localhost' ? first : 'docker.io'

@@ -75,7 +75,7 @@ const newer = (overrides: Partial<NewerTag>): NewerTag => ({
 })
 
 describe('the Images page', () => {
-  it('shows each image’s users, nodes and newer version', async () => {
+  it('shows which services use each image, which nodes have it, and whether a newer version exists', async () => {
     renderCluster(<ImagesPage />, {
       answers: {
         'images.read': () => [reading()],
@@ -141,7 +141,7 @@ describe('freeing space', () => {
     ])
   })
 
-  it('names a rule after its nodes, and lists every kind that later runs remove', async () => {
+  it('names a cleanup rule after its nodes, and lists every resource type that the rule will remove', async () => {
     const { user, cluster, dialog } = await open()
     await user.click(await dialog.findByText('On a schedule'))
     await dialog.findByText('Free space on all nodes')

@@ -11,7 +11,7 @@ import { getImagesToCheck } from './imageLabels.ts'
 /** Refresh rarely, because Docker recalculates disk usage on every request. */
 const REFRESH_INTERVAL_MS = 5 * 60_000
 
-/** @param sizes if true, also measures volume sizes. This is slow, so it disables automatic refresh. */
+/** If `sizes` is true, volume sizes are measured too. Measuring is slow, so automatic refresh is turned off. */
 export function useImages(connectionId: string, sizes = false): NodeScan<ImageInventory> {
   const read = useCallback(
     (client: Client, signal: AbortSignal) => client.images.read({ connectionId, sizes }, { signal }),
@@ -42,7 +42,7 @@ export function useNewerTags(
     const stop = new AbortController()
     const request = { connectionId, images: images.split('\n') }
     const open = (): AsyncIterable<NewerTag[]> => client.images.newer(request, { signal: stop.signal })
-    // On failure, the column keeps showing dashes until the next lookup.
+    // If the lookup fails, the "Newer version" column shows dashes until the next lookup.
     lookUp(wire, open, setFound, stop.signal).catch(() => {})
     return () => stop.abort()
   }, [client, wire, connectionId, images])

@@ -42,7 +42,7 @@ export function ColumnHeaders({ columns, stamps, withDate }: ColumnHeadersProps)
   )
 }
 
-/** Returns the line's message, and appends the error cause if no column shows it. */
+/** Returns the text for the Message column. The line's error field is appended unless it has its own column. */
 export function summaryOf({ message, cause, fields }: LineFields, columns: readonly LogColumn[]): string {
   const isShown = cause === null || columns.some(({ name }) => fields.get(name) === cause)
   return [message ?? '', ...(isShown ? [] : [cause])].filter((part) => part !== '').join(': ')
@@ -99,7 +99,7 @@ export interface LineDetailsProps {
   readonly line: DisplayLine
   /** Shows only lines with this text. */
   readonly onFind: (text: string) => void
-  /** Shows the lines of all tasks around this line's time. */
+  /** Shows what all tasks logged shortly before and after the given line. */
   readonly onAround: (line: DisplayLine) => void
 }
 
@@ -111,7 +111,7 @@ export function LineDetails({ line, onFind, onAround }: LineDetailsProps) {
         <p className={classes.whole}>{line.text}</p>
       ) : (
         <>
-          {/* Short messages are fully visible in the row above. */}
+          {/* Repeat the message only if it is long enough to be truncated in the log row. */}
           {parsed.message !== null && parsed.message.length > 60 && (
             <p className={classes.whole}>{parsed.message}</p>
           )}

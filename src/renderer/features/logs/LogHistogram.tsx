@@ -12,7 +12,7 @@ export interface Span {
 }
 export interface LogHistogramProps {
   readonly lines: readonly DisplayLine[]
-  /** Null if no search is active. */
+  /** Tests whether a line matches the search. Null if no search is active. */
   readonly isHit: ((line: DisplayLine) => boolean) | null
   /** The selected time range, or null for all lines. */
   readonly span: Span | null
@@ -23,7 +23,7 @@ export interface LogHistogramProps {
 }
 
 const BIN_COUNT = 90
-/** Stacked from bottom to top. */
+/** The segments of each histogram bar, from bottom to top. */
 const SEGMENTS = ['rest', 'hit', 'warn', 'error'] as const
 const HEIGHT_PX = 36
 const MAX_TICKS = 7
@@ -60,8 +60,8 @@ export function LogHistogram({ lines, isHit, span, moment, onSpan, onMoment }: L
     const step = event.key === 'ArrowLeft' ? -1 : event.key === 'ArrowRight' ? 1 : 0
     if (step === 0) return
     event.preventDefault()
-    const at = selectedBins?.to ?? BIN_COUNT
-    const next = Math.min(BIN_COUNT - 1, Math.max(0, at + step))
+    const currentBin = selectedBins?.to ?? BIN_COUNT
+    const next = Math.min(BIN_COUNT - 1, Math.max(0, currentBin + step))
     choose(event.shiftKey ? (selectedBins?.from ?? next) : next, next)
   }
 
@@ -82,8 +82,8 @@ export function LogHistogram({ lines, isHit, span, moment, onSpan, onMoment }: L
         onKeyDown={onKeyDown}
         onPointerDown={(event) => {
           event.currentTarget.setPointerCapture(event.pointerId)
-          const at = binAt(event)
-          setDrag({ from: at, to: at })
+          const bin = binAt(event)
+          setDrag({ from: bin, to: bin })
         }}
         onPointerMove={(event) => {
           if (drag !== null) setDrag({ ...drag, to: binAt(event) })

@@ -12,7 +12,7 @@ export interface LogLegendProps {
   /** The IDs of hidden items. */
   readonly hidden: ReadonlySet<string>
   readonly onHidden: (hidden: ReadonlySet<string>) => void
-  /** Notes about line ordering and gaps. */
+  /** Notes shown below the legend. They explain how the lines are ordered and whether any are missing. */
   readonly notes: readonly string[]
   readonly columns: ColumnChoice
 }

@@ -27,9 +27,9 @@ export interface LogLinesProps extends Pick<LineDetailsProps, 'onFind' | 'onArou
   readonly rows: readonly LogRow[]
   /** The columns for structured lines. Null shows all lines as raw text. */
   readonly columns: readonly LogColumn[] | null
-  /** Search matches by line key. */
+  /** The positions of the search matches in each line, indexed by the line's key. */
   readonly hits: ReadonlyMap<number, Hits>
-  /** The key of the line with the current match. */
+  /** The key of the line that contains the selected search match. */
   readonly current: number | null
   readonly scrollTarget: ScrollTarget | null
   readonly following: boolean
@@ -60,13 +60,19 @@ export function LogLines(props: LogLinesProps) {
   const isMeasured = wrap || hasColumns
   const viewport = useRef<HTMLDivElement>(null)
   const content = useRef<HTMLDivElement>(null)
-  /** The top visible row, which stays in place when the filter changes. */
+  /**
+   * Identifies the top visible row, so that the scroll position can be restored when the rows change. `into` is
+   * the number of pixels of that row that are scrolled out of view.
+   */
   const topRow = useRef({ key: 0, ms: 0, into: 0 })
-  /** Distinguishes user scrolling, which can turn follow mode back on, from programmatic scrolling. */
+  /** Reaching the end of the log resumes follow mode only if the user scrolled there, not if code did. */
   const isUserScrolling = useRef(false)
-  /** The keys of the first and last selected rows. They must stay mounted, or the selection is lost. */
+  /**
+   * The keys of the rows in which the text selection starts and ends. These rows stay mounted even when they
+   * are off screen, because the browser would otherwise lose the selection.
+   */
   const selectionKeys = useRef<readonly number[]>([])
-  /** The rows at the time of the last automatic scroll. */
+  /** Used to detect that the rows have changed and follow mode has not yet scrolled to the new end. */
   const lastScrolledRows = useRef(rows)
   const [expanded, setExpanded] = useState<ReadonlySet<number>>(new Set())
   /** The keys of lines whose details are expanded. */
@@ -83,8 +89,8 @@ export function LogLines(props: LogLinesProps) {
     getScrollElement: () => viewport.current,
     estimateSize: (index) => (days.has(index) ? LINE_HEIGHT_PX + DAY_HEADER_HEIGHT_PX : LINE_HEIGHT_PX),
     overscan: following ? 4 : 20,
-    // A new callback tells the virtualizer that the rows changed. It needs each line's key only if it measures
-    // row heights.
+    // The callback is recreated whenever the rows change, which makes the virtualizer recompute its layout.
+    // Stable keys are needed only to cache measured row heights. For fixed heights, the index is enough.
     getItemKey: useCallback(
       (index: number) => (isMeasured ? (rows[index]?.line.key ?? index) : index),
       [rows, isMeasured],
@@ -126,14 +132,14 @@ export function LogLines(props: LogLinesProps) {
     // Runs only when the rows change, so that it does not interfere with user scrolling.
     // oxlint-disable-next-line react/exhaustive-deps
   }, [rows])
-  // Also scroll when the viewport shrinks, for example when the terminal dock opens.
+  // Follow mode must also scroll to the end when the viewport shrinks, for example when a terminal opens.
   const boxHeight = virtualizer.scrollRect?.height
   useLayoutEffect(() => {
     lastScrolledRows.current = rows
     if (!following || rows.length === 0) return
     isUserScrolling.current = false
     virtualizer.scrollToIndex(rows.length - 1, { align: 'end' })
-    // The rows can change without a scroll event if their count stays the same.
+    // If the row count stays the same, no scroll event fires, so record the new top row here.
     rememberTopRow()
   }, [following, rows, boxHeight, virtualizer, rememberTopRow])
   useEffect(() => {
@@ -146,7 +152,7 @@ export function LogLines(props: LogLinesProps) {
     virtualizer.scrollToIndex(index < 0 ? rows.length - 1 : index, {
       align: 'key' in scrollTarget ? 'center' : 'start',
     })
-    // Runs once per scroll target.
+    // Scroll only when the target changes. Otherwise, every new line would scroll back to the target.
     // oxlint-disable-next-line react/exhaustive-deps
   }, [scrollTarget])
 
@@ -229,7 +235,8 @@ export function LogLines(props: LogLinesProps) {
           const row = rows[item.index]
           if (row === undefined) return null
           const { line } = row
-          // Set an inline style only if there is a gap, because inline styles stop Chromium from sharing computed styles.
+          // A margin fills the space of the rows that are not rendered. It is set only if needed, because
+          // inline styles stop Chromium from sharing computed styles between rows.
           const gap = item.start - (items[position - 1]?.end ?? 0)
           return (
             <div
@@ -284,7 +291,7 @@ const toggleKey = (keys: ReadonlySet<number>, key: number): ReadonlySet<number> 
 const detailsAt = (node: Node | null): Element | null =>
   (node instanceof Element ? node : (node?.parentElement ?? null))?.closest('[data-details]') ?? null
 
-/** The text of the cells after the level column. */
+/** Returns the text of a line's message and field cells, for copying to the clipboard. */
 function cellTexts(line: LogRow['line'], columns: readonly LogColumn[] | null): readonly string[] {
   const parsed = columns === null ? null : fieldsOf(line)
   if (columns === null || parsed === null) return [getExportText(line)]

@@ -54,7 +54,6 @@ export interface LogToolbarProps {
   readonly ended: boolean
   readonly onFollow: (follow: boolean) => void
   readonly onDownload: () => void
-  /** Moves the focus to the lines. */
   readonly onFocusLines: () => void
 }
 
@@ -89,7 +88,7 @@ export function LogToolbar(props: LogToolbarProps) {
         onKeyDown={(event) => {
           if (event.key === 'Enter') props.onStep(event.shiftKey ? -1 : 1)
           if (event.key === 'Escape') onSearch({ ...search, text: '' })
-          // Move focus to the lines so that single-key shortcuts work again.
+          // Single-key shortcuts do not work in a text field, so move the focus to the log lines.
           if (event.key === 'Escape' || event.key === 'ArrowDown') props.onFocusLines()
         }}
         rightSectionWidth={78}

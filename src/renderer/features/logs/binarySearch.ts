@@ -1,4 +1,7 @@
-/** Binary search for the first index in [from, to) that satisfies a monotonic predicate. Returns `to` if none does. */
+/**
+ * Returns the first index in [from, to) for which `predicate` is true, or `to` if there is none. The predicate
+ * must also be true for all later indexes.
+ */
 export function binarySearch(from: number, to: number, predicate: (index: number) => boolean): number {
   let low = from
   let high = to

@@ -34,7 +34,7 @@ export const indexOf = (row: HTMLElement): number => Number(row.dataset['index']
 function selectedCells(selection: Range, row: Element, fullTexts: readonly string[]): readonly string[] {
   return [...row.querySelectorAll('[data-cell]')].map((cell, index) => {
     const part = selectedText(selection, cell)
-    // A truncated line is copied in full.
+    // If the whole cell is selected, copy its full text, because the displayed text may be truncated.
     return part === cell.textContent ? (fullTexts[index] ?? part) : part
   })
 }

@@ -15,13 +15,16 @@ export interface HistogramBin {
 
 type IsHit = ((line: DisplayLine) => boolean) | null
 
-/** Counts only newly added lines, unless the search has changed. */
+/**
+ * Caches its counts between calls, so that only new log lines have to be counted. All lines are recounted
+ * when the search changes.
+ */
 export class IncrementalHistogram {
   #lines: readonly DisplayLine[] = []
   #isHit: IsHit = null
   /**
-   * For each kind of line, entry `i` is the number of such lines before index `i`. The last entry is the
-   * total.
+   * Running totals for each kind of line. The number of such lines in the index range [a, b) is
+   * `sums[b] - sums[a]`.
    */
   #prefixSums: Record<Kind, number[]> = { error: [0], warn: [0], hit: [0] }
 

@@ -1,4 +1,5 @@
-// Builds the legend entries: tasks for a single service's log, or services for a combined log.
+// Builds the entries of a log's legend. The log of one service has an entry per task. A log that combines
+// several services has an entry per service.
 import { byName } from '../../../shared/text/naturalSort.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
@@ -10,7 +11,7 @@ export interface LegendItem {
   readonly id: string
   /** A short name, such as `api.1`. */
   readonly name: string
-  /** The node of a task, or how many tasks a service has. */
+  /** Secondary text: the hostname for a task, or the number of running tasks for a service. */
   readonly note: string
   readonly lines: number
   readonly ended: boolean
@@ -22,7 +23,7 @@ const colorOf = (index: number): string => `var(--sd-chart-${(index % 6) + 1})`
 
 const endedPhases: ReadonlySet<Task['phase']> = new Set(['failed', 'complete', 'ended'])
 
-/** The tasks with lines in the buffer, in slot order. */
+/** Returns a legend entry for each task that has lines in the log buffer, sorted by task name. */
 export function taskItems(
   buffer: LogBuffer,
   tasks: ReadonlyMap<string, Task>,
@@ -46,7 +47,7 @@ export function taskItems(
   })
 }
 
-/** Also includes removed services that still have lines in the buffer. */
+/** Returns a legend entry for each service. A removed service stays listed while the log has lines from it. */
 export function serviceItems(buffer: LogBuffer, services: readonly Service[]): readonly LegendItem[] {
   const isOneStack = new Set(services.map((service) => service.stack)).size === 1
   const removed = [...buffer.byService.keys()].filter((id) => !services.some((service) => service.id === id))

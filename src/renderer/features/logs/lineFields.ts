@@ -4,9 +4,12 @@ import type { DisplayLine } from './logBuffer.ts'
 export interface LineFields {
   /** Null if the line has no message field. */
   readonly message: string | null
-  /** The cause of an error or warning, taken from the line's fields. Null if absent or already in the message. */
+  /** The value of a field such as `error` or `reason`. Null if there is none or if the message includes it. */
   readonly cause: string | null
-  /** Nested keys are flattened, as in `user.id`. Excludes the time and level, which have dedicated columns. */
+  /**
+   * All fields except the time, level and message, which have their own columns. Nested keys are flattened, as
+   * in `user.id`.
+   */
   readonly fields: ReadonlyMap<string, string>
 }
 
@@ -17,7 +20,7 @@ export interface LogColumn {
   /** The number of distinct values. */
   readonly distinct: number
   readonly isNumeric: boolean
-  /** In characters. */
+  /** The column width in characters. */
   readonly width: number
 }
 
@@ -52,14 +55,14 @@ export function fieldsOf(line: DisplayLine): LineFields | null {
 const signatureCache = new WeakMap<DisplayLine, string>()
 
 /**
- * Returns a key that is equal for repeats of the same error or warning. It ignores fields such as the
- * time. Returns null for other log levels.
+ * Returns a string that identifies an error or warning, so that repeated lines can be folded. Structured
+ * lines are identified by their message and cause only. Returns null for other log levels.
  */
 export function getErrorSignature(line: DisplayLine): string | null {
   if (!isErrorOrWarning(line)) return null
   const cached = signatureCache.get(line)
   if (cached !== undefined) return cached
-  // Parse without the field cache, which would use too much memory with 200,000 lines.
+  // Bypass the cache in `fieldsOf`. Caching the fields of up to 200,000 lines would use too much memory.
   const fields = parse(line)
   const signature =
     fields === null || fields.message === null ? line.text : `${fields.message}\n${fields.cause ?? ''}`
@@ -129,7 +132,7 @@ function unquoted(value: string): string {
 export interface LogColumns {
   /** Sorted by frequency, most common first. */
   readonly all: readonly LogColumn[]
-  /** Whether most lines have fields. Columns are then enabled by default. */
+  /** True if most lines are JSON or logfmt. Such a log is shown in columns by default. */
   readonly isStructured: boolean
 }
 
@@ -139,7 +142,7 @@ export function detectColumns(lines: readonly DisplayLine[]): LogColumns {
   let structuredLines = 0
   for (let index = lines.length - 1; index >= 0 && sampledLines < SAMPLE_LINES; index--) {
     const line = lines[index]
-    // Stack frames belong to the preceding line.
+    // Skip the lines of a stack trace, because they are not separate log entries.
     if (line === undefined || line.frame) continue
     sampledLines += 1
     const fields = fieldsOf(line)
@@ -190,7 +193,7 @@ export const pickDefaultColumns = (all: readonly LogColumn[]): readonly string[]
     .slice(0, MAX_DEFAULT_COLUMNS)
     .map(({ name }) => name)
 
-/** Keeps the layout stable as the log grows: columns never move or shrink. */
+/** Detects columns as the log grows. Existing columns never move or shrink, so the layout stays stable. */
 export class IncrementalColumns {
   #defaults: readonly string[] | null = null
   #isStructured = false

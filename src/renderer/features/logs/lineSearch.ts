@@ -1,12 +1,12 @@
-// Keeps search results up to date as a log grows. Lines are sent to a worker in batches, and the worker is terminated if
-// it does not respond in time.
+// Keeps search results up to date as a log grows. A web worker searches the lines in batches. If a regular
+// expression takes too long, the worker is terminated.
 import { liveValue, type LiveValue } from '../../api/liveValue.ts'
 import type { DisplayLine } from './logBuffer.ts'
 import type { Hits, LogSearch } from './searchHits.ts'
 import type { SearchResponse, SearchMessage, SearchTask } from './searchWorker.ts'
 
 export interface SearchResults {
-  /** Matches by line key. The previous results remain until a new search finishes. */
+  /** The match positions for each line key. During a new search, these are still the previous results. */
   readonly hits: ReadonlyMap<number, Hits>
   readonly state: 'searching' | 'done' | 'stopped'
 }
@@ -35,8 +35,8 @@ export class LineSearch {
   #hits = new Map<number, Hits>()
   #waiting: DisplayLine[] = []
   /**
-   * The key of the last line that was queued for searching. Keys increase in arrival order, so a late line
-   * with an older timestamp is still searched.
+   * The key of the last line that was queued for searching. New lines are detected by key instead of by
+   * timestamp, because keys follow arrival order and lines can arrive late.
    */
   #lastQueuedKey = -1
 
@@ -49,8 +49,8 @@ export class LineSearch {
   }
 
   /**
-   * Searches any new lines.
-   * @param search must be referentially stable; null clears the search
+   * Searches the lines that were added since the last call. Passing a different `search` object restarts the
+   * search from the first line, so callers must memoize it. Passing null clears the results.
    */
   update(search: LogSearch | null, lines: readonly DisplayLine[]): void {
     if (search !== this.#search) {

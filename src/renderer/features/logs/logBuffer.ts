@@ -7,18 +7,18 @@ export interface DisplayLine extends LogLine, Pick<TerminalLine, 'colours'> {
   /** A sequence number within the buffer. Used as the React key and to identify search matches. */
   readonly key: number
   readonly level: LogLevel
-  /** Whether this is a stack frame, which can be folded into the preceding line. */
+  /** Whether this line is a frame of a stack trace. The log view can fold such lines. */
   readonly frame: boolean
   /** The timestamp in epoch milliseconds. */
   readonly ms: number
 }
 
-/** Limits memory use. The oldest lines are dropped first, and the UI reports how many. */
+/** Limits memory use. Above this limit, the oldest lines are dropped and the UI shows how many are missing. */
 export const MAX_BUFFER_LINES = 200_000
 /** Limits memory use for logs with very long lines. */
 const MAX_BUFFER_CHARS = 50_000_000
 
-/** Mutable and versioned, so that appending thousands of lines causes only one render. */
+/** The buffer changes in place and notifies subscribers once per batch, so a batch causes at most one render. */
 export class LogBuffer {
   readonly lines: DisplayLine[] = []
   readonly byTask = new Map<string, number>()
@@ -32,7 +32,7 @@ export class LogBuffer {
   private characters = 0
   private readonly listeners = new Set<() => void>()
   private readonly maxLines: number
-  /** Interns IDs, because every incoming line has its own copies of the same few strings. */
+  /** Lets all lines share one copy of each task, service and node ID, which saves memory. */
   private readonly ids = new Map<string, string>()
   private nextKey = 0
 

@@ -5,8 +5,8 @@ export interface LogRange {
   /** A duration before now, an ISO timestamp, or null for no time limit. */
   readonly since: string | null
   /**
-   * Set when searching past logs, which turns follow mode off. The nodes return only the lines that contain
-   * one of the strings in `holds`.
+   * Set when the user searches the log history. The nodes return only the lines that contain at least one of
+   * the strings in `holds`, and new lines are not streamed.
    */
   readonly search?: { readonly holds: readonly string[]; readonly matchCase: boolean }
 }

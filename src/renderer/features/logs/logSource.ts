@@ -18,11 +18,11 @@ export interface LogStatus {
   /** `reading` means that the history is loading. `ended` means that every task has stopped. */
   readonly state: 'reading' | 'live' | 'ended' | 'failed'
   readonly error: AppErrorData | null
-  /** Notices from the stream, newest last. */
+  /** Informational messages that Swarmdeck sent along with the log lines, newest last. */
   readonly notes: readonly string[]
   /** All tasks that may have lines in this log, including stopped tasks, by ID. */
   readonly tasks: ReadonlyMap<string, Task>
-  /** Services whose log driver cannot be read, each with an explanation and a command that fixes it. */
+  /** Services whose logging driver does not support reading. Each entry has an explanation and a fix command. */
   readonly unreadable: readonly Unreadable[]
 }
 
@@ -71,7 +71,7 @@ export class LogSource {
         const cause = errorData(error)
         this.updateStatus({ state: 'failed', error: cause })
         if (cause.code !== 'rpc.disconnected') return
-        // The transport reconnects automatically. Reading then resumes after the last line.
+        // The RPC connection reconnects automatically. Wait for it, then resume after the last line received.
         await waitForTransport(this.options.wire, signal)
         this.updateStatus({ state: 'reading', error: null })
       }
@@ -107,7 +107,7 @@ export class LogSource {
     }
   }
 
-  /** Yields during bursts so that input and rendering are not blocked. */
+  /** Yields to the event loop periodically, so that a burst of log lines cannot block input and rendering. */
   private async yieldIfBusy(): Promise<void> {
     if (performance.now() - this.sliceStart < SLICE_MS) return
     await new Promise((resolve) => setTimeout(resolve))
@@ -118,7 +118,7 @@ export class LogSource {
     const { tasks, notes, unreadable } = this.status.get()
     if (item.kind === 'lines') {
       this.buffer.append(item.lines.filter(isNew))
-      // Remove a service from `unreadable` when new log lines arrive from it.
+      // If lines arrive from a service that was reported as unreadable, its logs are readable again.
       const stillUnreadable = unreadable.filter(({ serviceId }) =>
         item.lines.every((line) => line.serviceId !== serviceId),
       )
@@ -146,7 +146,7 @@ interface ReadPosition {
 
 const sourceOf = (line: LogLine): string => `${line.taskId} ${line.stream}`
 
-/** Node clocks differ, so the position is tracked per task and stream. */
+/** Finds the last line received from each task's stdout and stderr. They are separate because node clocks differ. */
 function getReadPositions(lines: readonly LogLine[]): ReadonlyMap<string, ReadPosition> {
   const positions = new Map<string, { at: string; texts: Set<string> }>()
   for (const line of lines) {
@@ -159,7 +159,7 @@ function getReadPositions(lines: readonly LogLine[]): ReadonlyMap<string, ReadPo
   return positions
 }
 
-/** Returns a filter that drops lines that were already received, because a resumed stream overlaps the previous stream. */
+/** A resumed stream repeats some lines that were already received. The returned filter rejects these duplicates. */
 function createNewLineFilter(positions: ReadonlyMap<string, ReadPosition>): (line: LogLine) => boolean {
   return (line) => {
     const position = positions.get(sourceOf(line))
@@ -169,12 +169,15 @@ function createNewLineFilter(positions: ReadonlyMap<string, ReadPosition>): (lin
   }
 }
 
-/** When resuming, ignore tasks whose last line is this far behind the newest line. They have probably stopped. */
+/**
+ * If a task's last line is this much older than the newest line in the log, the task has probably stopped. It
+ * is ignored when choosing the time from which to resume the stream.
+ */
 const MAX_CLOCK_SKEW_MS = 300_000
 
 /**
- * Returns the time from which to resume the log stream. This is the oldest read position, ignoring any
- * that are more than MAX_CLOCK_SKEW_MS behind the newest line.
+ * Returns the time from which to resume the log stream: the timestamp of the task that is furthest behind.
+ * Tasks that are more than MAX_CLOCK_SKEW_MS behind the newest line are ignored.
  */
 function getResumeTime(positions: ReadonlyMap<string, ReadPosition>, newest: DisplayLine): string {
   const bound = new Date(newest.ms - MAX_CLOCK_SKEW_MS).toISOString()

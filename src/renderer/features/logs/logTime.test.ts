@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { axisTicks, findDayStarts, formatFileTime, formatLineTime } from './logTime.ts'
 
-/** Local time, as the user sees it. */
+/** Returns a timestamp in December 2026, in the local time zone. */
 const at = (day: number, hour: number, minute = 0, second = 0): number =>
   new Date(2026, 11, day, hour, minute, second).getTime()
 
@@ -25,7 +25,7 @@ describe('log timestamps', () => {
 describe('the axis', () => {
   const labels = (from: number, to: number) => axisTicks(from, to, 6, at(22, 12)).map((tick) => tick.label)
 
-  it('has round times', () => {
+  it('places ticks at round times', () => {
     expect(labels(at(22, 10, 4), at(22, 10, 14))).toEqual([
       '10:04',
       '10:06',

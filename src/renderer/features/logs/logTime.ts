@@ -1,5 +1,5 @@
 // Formats log timestamps and histogram ticks in the user's time zone. Log timestamps are formatted without
-// Intl, because it is ten times slower.
+// Intl, because Intl is ten times slower than formatting by hand.
 import { binarySearch } from './binarySearch.ts'
 
 const months = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec']
@@ -26,7 +26,7 @@ function shortDate(ms: number): string {
 /** Formats a date as `Saturday 19 December 2026`. */
 export const formatFullDate = (ms: number): string => longDate.format(ms)
 
-/** `14:05:01`, preceded by the date if `reference` is on another day. */
+/** Formats a time as `14:05:01`. The date is included if `ms` and `reference` are on different days. */
 export function formatSpanTime(ms: number, reference: number): string {
   const at = new Date(ms)
   const time = `${formatHourMinute(at)}:${pad2(at.getSeconds())}`
@@ -40,7 +40,7 @@ export function formatFileTime(ms: number): string {
 }
 
 /**
- * Returns the indexes at which a new day starts. Empty if all lines are from today.
+ * Returns the index of each day's first log line. The set is empty if all lines are from today.
  * @param timeOf returns a line's time in epoch milliseconds. The lines must be sorted.
  */
 export function findDayStarts(
@@ -76,8 +76,8 @@ const TICK_STEPS_MS = [
 ]
 
 /**
- * Returns up to `maxTicks` axis ticks at round times. The first label of each day includes the date, unless
- * the axis starts today.
+ * Returns up to `maxTicks` axis ticks at round times. A label includes the date if the day has changed since
+ * the previous tick. The first label includes the date unless that date is today.
  */
 export function axisTicks(from: number, to: number, maxTicks: number, now = Date.now()): readonly Tick[] {
   const step = TICK_STEPS_MS.find((each) => (to - from) / each <= maxTicks) ?? 365 * DAY_MS

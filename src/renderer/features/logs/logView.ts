@@ -6,16 +6,16 @@ import type { LogLevel } from '../../../shared/text/logLevel.ts'
 import type { Hits } from './searchHits.ts'
 
 export interface LogFilter {
-  /** Search matches by line key. */
+  /** The positions of the search matches in each line, indexed by the line's key. */
   readonly hits: ReadonlyMap<number, Hits>
   readonly onlyHits: boolean
-  /** The levels to show, including their stack traces. Empty shows all levels. */
+  /** The log levels to show, or an empty set for all levels. A stack trace has the level of its first line. */
   readonly levels: ReadonlySet<LogLevel>
-  /** Ids of tasks and services to hide. */
+  /** The IDs of the tasks and services to hide. */
   readonly hidden: ReadonlySet<string>
   /** Folds stack traces and consecutive identical errors or warnings. */
   readonly foldTraces: boolean
-  /** Traces and repeats that the user opened, by the key of their first line. */
+  /** The stack traces and groups of repeated lines that the user expanded. Holds the key of each first line. */
   readonly opened: ReadonlySet<number>
   /** The time range to show, in epoch milliseconds. Null shows all lines. */
   readonly span: { readonly from: number; readonly to: number } | null
@@ -59,7 +59,7 @@ export function selectLevel(
 export const logView = (lines: readonly DisplayLine[], filter: LogFilter): LogView =>
   new IncrementalView().update(lines, filter)
 
-/** Filters only newly added lines, unless the filter has changed. */
+/** Caches its rows between calls and filters only the new log lines. A changed filter rebuilds all rows. */
 export class IncrementalView {
   #lines: readonly DisplayLine[] = []
   #filter: LogFilter | null = null

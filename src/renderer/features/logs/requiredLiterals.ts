@@ -5,7 +5,10 @@ import type { LogSearch } from './searchHits.ts'
 /** With more literals than this, filtering on the node is slower than downloading the lines. */
 const MAX_LITERALS = 20
 
-/** Every line that matches the search contains at least one of the returned strings. Empty if none can be derived. */
+/**
+ * Returns strings for prefiltering the log: a line can match the search only if it contains at least one of
+ * them. Returns an empty array if the pattern has no such strings.
+ */
 export function getRequiredLiterals({ text, isRegex, matchCase }: LogSearch): readonly string[] {
   if (!isRegex) return usableOrNull([toSearchableLiteral(text, matchCase)]) ?? []
   const pattern = new RegExpParser().parsePattern(text, 0, text.length)
@@ -15,7 +18,7 @@ export function getRequiredLiterals({ text, isRegex, matchCase }: LogSearch): re
 
 /**
  * On the nodes, case-insensitive grep works only for ASCII. A case-insensitive search therefore uses the
- * longest ASCII substring.
+ * longest ASCII-only part of the search text.
  */
 function toSearchableLiteral(text: string, matchCase: boolean): string {
   if (matchCase) return text
@@ -60,8 +63,8 @@ function fromElement(element: AST.Element, matchCase: boolean): readonly string[
 }
 
 /**
- * Compares the shortest string in each set. The set with the longer one wins, because it filters out more
- * lines.
+ * Picks the set of literals that is likely to match fewer log lines. Short literals match more often, so each
+ * set is rated by the length of its shortest literal.
  */
 function pickMoreSelective(
   a: readonly string[] | null,

@@ -1,5 +1,5 @@
-// Finds search matches in a log line. Matching runs in a worker (searchWorker.ts), because a runaway regular expression
-// can only be stopped by terminating its thread.
+// Finds search matches in a log line. Matching runs in a worker (searchWorker.ts), because a runaway regular
+// expression can only be stopped by terminating its thread.
 import { RegExpSyntaxError, RegExpValidator } from '@eslint-community/regexpp'
 
 export interface LogSearch {
@@ -8,7 +8,10 @@ export interface LogSearch {
   readonly matchCase: boolean
 }
 
-/** Alternating start and end offsets. Empty if the line has only zero-length matches, as with `^`. */
+/**
+ * The offsets of the matches in a line, as `[start, end, start, end, …]`. Zero-length matches are omitted, so
+ * the array is empty for a pattern such as `^`.
+ */
 export type Hits = readonly number[]
 
 const MAX_HITS_PER_LINE = 500
@@ -47,7 +50,7 @@ export function findPatternError(search: LogSearch): PatternError | null {
   }
 }
 
-/** The browser's SyntaxError has no position, so a separate parser finds it. */
+/** The browser's SyntaxError does not say where a pattern is invalid, so a parser library finds the index. */
 function findErrorIndex(pattern: string): number {
   try {
     new RegExpValidator().validatePattern(pattern)

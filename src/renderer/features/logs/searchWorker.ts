@@ -6,11 +6,14 @@ export interface SearchTask {
   readonly lines: readonly string[]
 }
 export type SearchResponse = readonly (Hits | null)[]
-/** The worker sends `begun` when it starts a task, so that its startup time does not count toward the timeout. */
+/**
+ * The worker sends `begun` just before it searches. The search timeout starts with that message, so the time
+ * needed to launch the worker does not count.
+ */
 export type SearchMessage = 'begun' | SearchResponse
 
 const post = (message: SearchMessage): void => {
-  // oxlint-disable-next-line unicorn/require-post-message-target-origin -- to the page that started this worker
+  // oxlint-disable-next-line unicorn/require-post-message-target-origin -- workers have no target origin
   self.postMessage(message)
 }
 

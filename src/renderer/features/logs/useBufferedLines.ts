@@ -18,13 +18,13 @@ interface Snapshot extends BufferedLines {
 }
 const EMPTY: BufferedLines = { lines: [], waiting: 0, isFlood: false }
 
-/** After a render, wait this many times its duration before rendering again. This keeps the UI responsive. */
+/** The pause between renders, as a multiple of the last render's duration. The pause keeps the UI responsive. */
 const IDLE_FACTOR = 3
 /** If this many lines arrive between renders, rendering is throttled to once per FLOOD_INTERVAL_MS. */
 const FLOOD_LINES = 200
 const FLOOD_INTERVAL_MS = 250
 
-/** @param paused while true the snapshot stays as it is and only `waiting` grows */
+/** While `paused` is true, the returned lines do not change. New lines are only counted, in `waiting`. */
 export function useBufferedLines(buffer: LogBuffer, paused: boolean): BufferedLines {
   const [snapshot, setSnapshot] = useState<Snapshot>({ buffer, ...EMPTY, upTo: 0 })
   /** The start and end time of the last render. */
@@ -76,6 +76,6 @@ export function useBufferedLines(buffer: LogBuffer, paused: boolean): BufferedLi
       if (frame !== null) cancelAnimationFrame(frame)
     }
   }, [buffer, paused])
-  // Never return lines from the previous buffer, because the new buffer reuses their keys.
+  // If the buffer was just replaced, the snapshot is outdated. Its line keys would clash with the new lines.
   return snapshot.buffer === buffer ? snapshot : EMPTY
 }

@@ -1,4 +1,4 @@
-// Streams a target's log. Changing the range or the target restarts the stream.
+// Streams log lines into a buffer. Selecting another log or another time range restarts the stream.
 import { useEffect, useMemo, useState } from 'react'
 import { useApi } from '../../api/ApiProvider.tsx'
 import { useLiveValue } from '../../api/cluster.ts'
@@ -11,7 +11,7 @@ export interface LogStream extends LogStatus {
   readonly retry: () => void
 }
 
-/** @param target must be referentially stable */
+/** Callers must memoize `target`, because a new object restarts the stream. */
 export function useLogStream(connectionId: string, target: LogTarget, range: LogRange): LogStream {
   const { client, wire } = useApi()
   const [attempt, setAttempt] = useState(0)

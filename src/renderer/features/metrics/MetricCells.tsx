@@ -1,4 +1,4 @@
-// Table cells for metrics. Each subscribes to the metrics itself, so the table does not rerender.
+// Table cells for metrics. Each cell has its own subscription, so new metrics do not rerender the whole table.
 import { useQuery } from '@tanstack/react-query'
 import type { ReactNode } from 'react'
 import type { MetricsHistory, NodeMetrics, TaskScope } from '../../../shared/model/metrics.ts'
@@ -38,13 +38,14 @@ interface MetricValueProps {
 }
 
 /**
- * Returns the formatted age of a metric. Returns null unless the metric is more than three poll intervals
- * old.
- * @param at the time of the reading by the server's clock, or null for the latest reading
+ * Returns the formatted age of a stale metric, or null if the metric is fresh. A metric is stale after three
+ * poll intervals.
+ * @param at when the metric was measured, according to the server's clock. Null means the latest sample.
  */
 function useMetricAge(metrics: LiveMetrics, at: string | null): string | null {
   const measuredAt = at === null ? metrics.at : Date.parse(at)
-  // The server's clock may differ from the browser's, so measure from when the latest reading arrived.
+  // The server's clock may differ from the browser's. Convert the timestamp to browser time, using the arrival
+  // of the latest sample as the reference point.
   const localTime =
     measuredAt === null || metrics.at === null ? null : metrics.receivedAt - (metrics.at - measuredAt)
   return useNowSelector((now) =>
@@ -118,7 +119,7 @@ interface NodeTrendProps {
 }
 
 const noPoints: readonly TrendPoint[] = []
-/** The longest gap that a sparkline connects. Samples are 10 s apart, so this tolerates one missing sample. */
+/** A sparkline shows a gap if two samples are further apart than this. Samples are normally 10 s apart. */
 const MAX_STEP_MS = 25_000
 
 const trendOf = ({ times, cpu, memory }: MetricsHistory, memoryTotal: number | null): readonly TrendPoint[] =>
@@ -133,8 +134,8 @@ function NodeTrend({ nodeId, of: metric }: NodeTrendProps) {
   const metrics = useMetrics()
   const recorded = useQuery({
     ...metricsQuery(useClient(), useConnectionId(), { kind: 'node', id: nodeId }, '15m'),
-    // Wait for the first metrics before requesting the trend. It cannot be drawn without them, and the page's
-    // other requests are more urgent.
+    // Request the history only after the first live metrics have arrived. The sparkline needs both, and the
+    // page's other requests are more urgent.
     enabled: metrics.at !== null,
     refetchInterval: false,
     staleTime: 60_000,
@@ -191,7 +192,7 @@ export function NodeNumber({
 
 export type LoadKind = 'cpu' | 'memory' | 'disk'
 
-/** The load of a service, or of all services of a stack. */
+/** Shows the combined CPU, memory or disk usage of one or more services. */
 export function ServicesLoad({
   ids,
   running,
@@ -222,7 +223,7 @@ export function TaskLoad({
   of: metric,
 }: {
   readonly task: Pick<Task, 'id' | 'nodeId' | 'phase'>
-  /** The service or node whose task metrics are subscribed to. */
+  /** The service or node that the task belongs to. The cell subscribes to the metrics of all its tasks. */
   readonly tasksOf: TaskScope | null
   readonly of: LoadKind
 }) {
@@ -249,7 +250,7 @@ export function TaskLoad({
 interface LoadNumberProps {
   readonly metrics: LiveMetrics
   readonly load: Load | null
-  /** The memory limit. */
+  /** The memory limit in bytes. */
   readonly limit?: number | null
   /** The percentage of time in which the CPU limit throttled the task. */
   readonly throttledPercent?: number

@@ -1,5 +1,5 @@
-// Controls for a chart's time range and breakdown, shown at the end of a tab row. Their values are stored
-// in the URL.
+// Controls that select the time range of the charts, and whether they show a total or separate lines. The
+// selection is stored in the URL.
 import { SegmentedControl } from '@mantine/core'
 import { useSearchParams } from 'react-router'
 import { metricsRange, type MetricsRange, type MetricsSubject } from '../../../shared/model/metrics.ts'
@@ -51,7 +51,7 @@ const breakdownLabels = { node: 'Each task', service: 'Each task', stack: 'Each 
 
 export interface MetricsControlsProps {
   readonly kind: MetricsSubject['kind']
-  /** Hides the breakdown control, such as for a single task. */
+  /** Hides the choice between a total and separate lines. Used for the charts of a single task. */
   readonly isOneLine?: boolean
 }
 

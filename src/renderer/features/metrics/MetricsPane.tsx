@@ -33,7 +33,7 @@ import classes from './MetricsPane.module.css'
 
 export interface MetricsPaneProps {
   readonly subject: MetricsSubject
-  /** As in `node3`. */
+  /** The name of the node, service or stack. */
   readonly name: string
   /** The node's total memory in bytes. */
   readonly memoryTotal?: number
@@ -67,7 +67,7 @@ export function MetricsPane(props: MetricsPaneProps) {
       />
     )
   }
-  // Check for exits too, because tasks that exit within a second produce no metrics.
+  // Tasks that exit within a second produce no metrics, but their exits should still be charted.
   if (!hasValues(visibleHistory) && visibleHistory.exits.list.length === 0) {
     return (
       <EmptyState title="Nothing recorded yet">
@@ -294,16 +294,16 @@ const MAX_BREAKDOWN_ROWS = 5
  * are listed too.
  */
 function Values({ chart, index, time, events, nodeOfTask }: ValuesProps) {
-  const at = <Line extends { readonly values: ChartLine['values'] }>(lines: readonly Line[]) =>
+  const valuesAtCursor = <Line extends { readonly values: ChartLine['values'] }>(lines: readonly Line[]) =>
     lines
       .flatMap((line) => {
         const value = line.values[index] ?? null
         return value === null ? [] : { line, value }
       })
       .toSorted((a, b) => b.value - a.value)
-  const rows = at(chart.lines)
+  const rows = valuesAtCursor(chart.lines)
   const isTotal = chart.lines.length === 1 && chart.lines[0]?.name === ''
-  const breakdown = isTotal ? at(chart.breakdown).slice(0, MAX_BREAKDOWN_ROWS) : []
+  const breakdown = isTotal ? valuesAtCursor(chart.breakdown).slice(0, MAX_BREAKDOWN_ROWS) : []
   return (
     <>
       <div>

@@ -3,7 +3,7 @@ import type { NodeMetrics, ServiceMetrics, TaskMetrics } from '../../../shared/m
 import type { LiveMetrics } from '../../api/metrics.ts'
 import { percentOf } from '../../api/metricsStore.ts'
 
-/** The percentage at which a bar turns amber if no alert rule covers the metric. */
+/** The default percentages at which a usage bar turns amber. Alert rules override them. */
 export const defaultWarnAt = { cpu: 90, memory: 90, disk: 85 } as const
 
 export const formatPercent = (percent: number): string => `${Math.round(percent)}%`
@@ -24,7 +24,7 @@ export function formatRate(bytesPerSecond: number): string {
 
 type Usage = Pick<ServiceMetrics, 'cpuPercent' | 'memoryUsed' | 'diskRead' | 'diskWrite'>
 
-/** Usage from 0 to 100. */
+/** Returns a node's CPU, memory or disk usage as a percentage from 0 to 100. */
 export function nodePercent(node: NodeMetrics, metric: 'cpu' | 'memory' | 'disk'): number | null {
   if (metric === 'cpu') return node.cpuPercent
   return metric === 'memory'
@@ -34,19 +34,19 @@ export function nodePercent(node: NodeMetrics, metric: 'cpu' | 'memory' | 'disk'
 
 /** The resource usage of a service, stack or task. */
 export interface Load {
-  /** 100 is one core. */
+  /** A value of 100 means that one core is fully used. */
   readonly cpuPercent: number | null
   readonly memoryUsed: number | null
   /** Reads plus writes, in bytes per second. */
   readonly disk: number | null
-  /** How many of the running tasks the sums include. */
+  /** The number of running tasks that have metrics. Only these tasks are included in the totals. */
   readonly measured: number
   readonly running: number
 }
 
 export const loadOfTask = (task: TaskMetrics): Load => ({ ...loadOf([task]), measured: 1, running: 1 })
 
-/** The sum over the services. Null if no task is measured. */
+/** Adds up the resource usage of the services. Returns null if none of their tasks has metrics. */
 export function loadOfServices(ids: readonly string[], metrics: LiveMetrics): Load | null {
   const found = ids.flatMap((id) => metrics.services.get(id) ?? [])
   const measured = found.reduce((sum, each) => sum + each.measured, 0)
@@ -62,7 +62,7 @@ function loadOf(all: readonly Usage[]): Pick<Load, 'cpuPercent' | 'memoryUsed' |
   }
 }
 
-/** Ignores null values. Null if all are null. */
+/** Skips null values. Returns null if there are no numbers to add. */
 function sum(values: readonly (number | null)[]): number | null {
   const known = values.filter((value) => value !== null)
   return known.length === 0 ? null : known.reduce((total, value) => total + value, 0)

@@ -1,4 +1,5 @@
-// Metric columns shared by all tables. Sorting uses throttled metrics, which update at most every 10 s.
+// Metric columns shared by all tables. The metrics used for sorting update at most every 10 s, so that rows
+// do not keep changing places.
 import type { ReactNode } from 'react'
 import type { Service } from '../../../shared/model/service.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -43,7 +44,7 @@ function loadColumns<Row>({
   ]
 }
 
-/** For services and stacks. A stack shows the sum of its services. */
+/** Resource usage columns for the service and stack tables. A stack shows the total of its services. */
 export const servicesLoadColumns = <Row,>(
   servicesOf: (row: Row) => readonly Pick<Service, 'id' | 'running'>[],
   throttledMetrics: ThrottledMetrics,
@@ -82,7 +83,7 @@ export const taskLoadColumns = (
     cell: (task, kind) => <TaskLoad task={task} tasksOf={of} of={kind} />,
   })
 
-/** CPU, memory, disk, network traffic and uptime. */
+/** Returns the node table's columns for CPU, memory, disk, network traffic and uptime. */
 export function nodeMetricColumns<Row>(
   nodeOf: (row: Row) => Pick<SwarmNode, 'id'>,
   throttledMetrics: ThrottledMetrics,

@@ -107,7 +107,7 @@ it('trims the history to the zoomed range', () => {
   expect(historyBetween(history, 9, 21)).toMatchObject({ times: [10, 20], cpu: [{ values: [2, 3] }] })
 })
 
-it('names a deploy by its version', () => {
+it('labels a deployment marker with the image tag', () => {
   expect(['Update to shop/web:4.12', 'Update to web:5@sha256:ab', 'Scale to 4'].map(markLabel)).toEqual([
     '4.12',
     '5',

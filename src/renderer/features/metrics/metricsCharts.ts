@@ -21,9 +21,9 @@ export interface ChartView extends Pick<
   readonly format: (value: number) => string
   /** The series that make up the total, largest first. */
   readonly breakdown: readonly Series[]
-  /** Null if a sum is not meaningful. */
+  /** The sum of all series. Null for charts without a total, such as the network chart. */
   readonly total: Values | null
-  /** The maximum possible total. */
+  /** The highest value that the total can reach, such as the node's memory size. */
   readonly capacity: number | null
   /** The number of unexpected task exits. */
   readonly failed: number
@@ -32,7 +32,7 @@ export interface ChartView extends Pick<
 export interface ChartsInput {
   readonly history: MetricsHistory
   readonly kind: MetricsSubject['kind']
-  /** Shows the total instead of the breakdown. */
+  /** Shows a single line for the total instead of a line per task or service. */
   readonly isSum: boolean
   /** Breaks a service down by node instead of by task. */
   readonly isByNode?: boolean
@@ -41,14 +41,17 @@ export interface ChartsInput {
   readonly diskTotal: number | null
 }
 
-/** Selects one series, and keeps the limits and markers. */
+/** Reduces the history to the CPU and memory series with the given name. Limits and markers are unchanged. */
 export function filterToSeries(history: MetricsHistory, name: string): MetricsHistory {
   const pick = <Line extends { readonly name: string }>(lines: readonly Line[]): Line[] =>
     lines.filter((line) => line.name === name)
   return { ...history, cpu: pick(history.cpu), memory: pick(history.memory), disk: [], network: [] }
 }
 
-/** The maximum number of lines per chart. If there are more series, the smallest are combined into a min-max band. */
+/**
+ * The maximum number of lines per chart. If there are more series, the smallest series are drawn as one shaded
+ * band that spans their lowest and highest values.
+ */
 const MAX_LINES = 6
 
 export function chartViews(input: ChartsInput): readonly ChartView[] {
@@ -56,14 +59,14 @@ export function chartViews(input: ChartsInput): readonly ChartView[] {
   const { cpuLimit, cpuReserved, memoryLimit, memoryReserved } = history.bounds
   const grouping = isByNode ? 'per node' : kind === 'stack' ? 'per service' : 'per task'
   const note = isSum ? 'total' : grouping
-  // Limits and reservations apply per task.
+  // Limits and reservations apply to each task, so they are drawn only if the chart has a line per task.
   const withBounds = kind === 'service' && !isSum && !isByNode
   const cores = (value: number): string => `${formatLoad(value)} cores`
   const lines = (metric: 'cpu' | 'memory') =>
     isByNode
       ? [...history[metric].filter(({ name }) => name === ''), ...history.byNode[metric]]
       : history[metric]
-  const named = (chartSeries: ChartSeries): ChartSeries => {
+  const withShortNames = (chartSeries: ChartSeries): ChartSeries => {
     if (!isByNode) return chartSeries
     const short = stripCommonPrefix(chartSeries.lines.map(({ name }) => ({ id: name, hostname: name })))
     return {
@@ -71,8 +74,8 @@ export function chartViews(input: ChartsInput): readonly ChartView[] {
       lines: chartSeries.lines.map((line) => ({ ...line, short: short.get(line.name) ?? line.name })),
     }
   }
-  const cpu = named(linesOf(lines('cpu'), isSum, 'chart-1', kind === 'service'))
-  const memory = named(linesOf(lines('memory'), isSum, 'chart-2', kind === 'service'))
+  const cpu = withShortNames(linesOf(lines('cpu'), isSum, 'chart-1', kind === 'service'))
+  const memory = withShortNames(linesOf(lines('memory'), isSum, 'chart-2', kind === 'service'))
   return [
     kind === 'node'
       ? buildChartView({
@@ -138,7 +141,7 @@ export function chartViews(input: ChartsInput): readonly ChartView[] {
 interface ChartSeries extends Pick<ChartView, 'lines' | 'band' | 'breakdown' | 'total'> {}
 
 interface ViewInput extends ChartSeries, Pick<ChartView, 'id' | 'title' | 'note' | 'format'> {
-  /** Rounds the highest value up to the top of the scale. */
+  /** Rounds the highest data value up to get the maximum of the y-axis. */
   readonly round?: (highest: number) => number
   readonly scaleText?: (value: number) => string
   readonly capacity?: number | null
@@ -156,7 +159,7 @@ function buildChartView({
     ...chartSeries.lines.map((line) => line.values),
     chartSeries.band?.highest ?? [],
   ])
-  const bound = Math.max(0, ...bounds.map((grouping) => grouping.value))
+  const bound = Math.max(0, ...bounds.map(({ value }) => value))
   // If the chart has a limit line, leave space above it for the label.
   const end = capacity ?? (bound >= highest && bound > 0 ? bound : round(highest))
   const top = bounds.length > 0 ? end * 1.12 : end
@@ -199,19 +202,19 @@ function linesOf(all: readonly Series[], isSum: boolean, color: Role, bySlot = f
     const totalLine = total === null ? [] : [{ name: '', short: '', values: total, color, dashed: false }]
     return { lines: totalLine, band: null, breakdown, total }
   }
-  const named = breakdown
+  const allLines = breakdown
     .toSorted((a, b) => byName(a.name, b.name))
     .map((series, index): ChartLine => ({
       ...getLineStyle(series.name, index, bySlot),
       name: series.name,
       values: series.values,
     }))
-  if (named.length <= MAX_LINES) return { lines: named, band: null, breakdown, total }
+  if (allLines.length <= MAX_LINES) return { lines: allLines, band: null, breakdown, total }
   // `breakdown` is sorted by size, largest first.
   const biggest = new Set(breakdown.slice(0, MAX_LINES - 1).map((series) => series.name))
-  const rest = named.filter((line) => !biggest.has(line.name)).map((line) => line.values)
+  const rest = allLines.filter((line) => !biggest.has(line.name)).map((line) => line.values)
   return {
-    lines: named.filter((line) => biggest.has(line.name)),
+    lines: allLines.filter((line) => biggest.has(line.name)),
     band: { lowest: combineSeries(rest, Math.min), highest: combineSeries(rest, Math.max) },
     breakdown,
     total,
@@ -220,7 +223,10 @@ function linesOf(all: readonly Series[], isSum: boolean, color: Role, bySlot = f
 
 const lineColors = ['chart-1', 'chart-2', 'chart-3', 'chart-4', 'chart-5', 'chart-6'] as const
 
-/** Picks a line's label and color by task slot if `bySlot` is set, and by series index otherwise. */
+/**
+ * Picks a line's label and color. If `bySlot` is set, both come from the task's replica number, such as the 3
+ * in `api.3`. Otherwise, the color comes from `index`.
+ */
 function getLineStyle(
   name: string,
   index: number,
@@ -235,7 +241,7 @@ function getLineStyle(
   }
 }
 
-/** Combines the series point by point. A point is null only if it is null in all of them. */
+/** Merges several series into one by applying `fold` at each point in time. Null values are skipped. */
 function combineSeries(all: readonly Values[], fold: (a: number, b: number) => number): Values {
   return (all[0] ?? []).map((_, index) =>
     all.reduce<number | null>((result, values) => {
@@ -271,10 +277,10 @@ export function historyBetween(history: MetricsHistory, from: number, to: number
 const MAX_REPLICA_ROWS = 8
 
 /**
- * Plots task exits with one row per replica. If not all replicas fit, those with the most failures are shown.
- * @param exits the recorded exits
- * @param tasks Swarm's task history. It supplies replaced tasks, and failures that Swarmdeck has not
- * recorded yet.
+ * Plots task exits with one row per replica. If there are too many replicas, the chart shows the replicas that
+ * failed most often.
+ * @param exits the failures that Swarmdeck has recorded
+ * @param tasks Swarm's task history, which adds tasks that were replaced and failures that are not recorded yet
  */
 export function restartsView(
   exits: MetricsHistory['exits'],
@@ -295,7 +301,7 @@ export function restartsView(
     }))
   const allExits = [...exits.list.map((exit) => ({ ...exit, isBad: true })), ...unrecordedExits]
   const countFailures = (name: string): number =>
-    allExits.filter((end) => end.isBad && end.name === name).length
+    allExits.filter((exit) => exit.isBad && exit.name === name).length
   const names = [...new Set([...tasks, ...exits.list].map(({ name }) => name))]
     .toSorted((a, b) => countFailures(b) - countFailures(a) || byName(a, b))
     .slice(0, MAX_REPLICA_ROWS)
@@ -326,7 +332,7 @@ export function restartsView(
   }
 }
 
-/** A marker's short label: the image tag, if the text has one. */
+/** Shortens the description of a change for use as a chart label. An image name is reduced to its tag. */
 export function markLabel(text: string): string {
   const tag = /:([\w][\w.-]*)(?:@\S+)?$/.exec(text)?.[1]
   return tag ?? text.replace(/ replicas?$/, '')

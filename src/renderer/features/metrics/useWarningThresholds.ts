@@ -1,4 +1,5 @@
-// A node's metrics turn amber at the threshold at which an alert rule would fire.
+// Derives the warning thresholds from the alert rules, so that a node's metric turns amber at the same value
+// that triggers an alert.
 import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
 import type { AlertRule } from '../../../shared/model/alert.ts'

@@ -16,7 +16,7 @@ import { validateAction } from '../actions/validateAction.ts'
 import { labelsOf, labelErrors } from '../nodes/labelPairs.ts'
 import classes from '../secrets/Secrets.module.css'
 
-/** @param existing used to detect conflicting names and subnets */
+/** @param existing the current networks, which are checked for conflicting names and subnets */
 export const openCreateNetwork = (connectionId: string, existing: readonly Network[]): void =>
   openDialog(
     'Create network',

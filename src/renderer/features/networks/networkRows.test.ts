@@ -6,7 +6,7 @@ import { networkRows } from './networkRows.ts'
 const front = sampleNetwork({ name: 'front' })
 
 describe('networkRows', () => {
-  it('finds the services of a network by its id and by its name, each once', () => {
+  it('lists each attached service once, whether it refers to the network by ID or by name', () => {
     const services = [
       service({ id: '1', name: 'web', networks: ['net1', 'front'] }),
       service({ id: '2', name: 'api', networks: ['front'] }),

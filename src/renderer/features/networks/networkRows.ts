@@ -8,7 +8,10 @@ export interface NetworkRow {
   readonly services: readonly Service[]
 }
 
-/** A service can refer to a network by id or by name. Publishing a port also attaches it to the ingress network. */
+/**
+ * Pairs each network with the services that are attached to it. A service can refer to a network by ID or by
+ * name. A service that publishes a port in ingress mode is also attached to the ingress network.
+ */
 export function networkRows(
   networks: readonly Network[],
   services: readonly Service[],

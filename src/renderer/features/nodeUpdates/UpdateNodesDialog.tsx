@@ -28,7 +28,8 @@ export function UpdateNodesDialog({ action, ...props }: UpdateNodesDialogProps) 
   return (
     <DraftActionForm
       {...props}
-      // Request the preview as if the user had already agreed, so that they can read the consequences first.
+      // Request the preview as if the user had already accepted the loss of quorum. This lets the user read the
+      // consequences before selecting the checkbox.
       action={{
         kind: 'node.update',
         ...options,
@@ -57,7 +58,7 @@ export function UpdateNodesDialog({ action, ...props }: UpdateNodesDialogProps) 
       {losesQuorum && (
         <Checkbox
           label="Accept that the swarm cannot be managed while a manager restarts"
-          description="A swarm needs three managers to keep its quorum, the majority that approves every change."
+          description="A majority of managers (a quorum) must approve every change. With fewer than three managers, there is no majority during a restart."
           {...form.checkbox('acceptQuorumLoss')}
         />
       )}

@@ -1,4 +1,5 @@
-// Offers to move services with local data before their node is drained, and shows the progress of those moves.
+// Before a node is drained, offers to move the services that store data on it to another node. Also shows the
+// progress of each move.
 import { Button, Group, Stack } from '@mantine/core'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { hasMovableData, type Service } from '../../../shared/model/service.ts'
@@ -59,7 +60,7 @@ export function DrainMoves({ services, operations, isRunning, onMove }: DrainMov
             </Button>
           ))}
         >
-          To run a service on another node with its data, move it first.
+          To keep a service together with its data, move the service before you drain the node.
         </AttentionNotice>
       )}
       {operations.length > 0 && (

@@ -1,4 +1,5 @@
-// One effect of a node failure, or one single point of failure, with its suggested fixes.
+// A list item in the failure analysis. It describes a problem that a node failure would cause, and suggests
+// fixes.
 import type { ReactNode } from 'react'
 import type { FailureCause } from '../../../shared/model/nodeFailure.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'

@@ -23,8 +23,8 @@ export function ForceCheckbox({ force, onChange, label, consequence }: ForceChec
 }
 
 /**
- * Places the checkbox below the error. If the error clears while the checkbox is checked, the checkbox
- * moves next to the other fields.
+ * Returns a render function for each position of the force checkbox. The checkbox first appears below the
+ * error message. Selecting it can clear the error, in which case it moves up to the other form fields.
  */
 export function createForceSlots(props: ForceCheckboxProps): {
   readonly inForm: (error: AppErrorData | null) => ReactNode

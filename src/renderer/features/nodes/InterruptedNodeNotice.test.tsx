@@ -45,7 +45,7 @@ it('shows who started the operation and offers to resume or undo it', async () =
   })
 })
 
-it('ignores drains that the user stopped, other nodes and backups', async () => {
+it('shows no notice for a drain that the user stopped, for another node, or for a backup', async () => {
   if (node3 === undefined) throw new Error('the fixture has no node3')
   const view = renderCluster(<InterruptedNodeNotice connectionId="c1" node={node3} />)
   view.emitOperation({ ...interrupted, error: null })
@@ -55,7 +55,8 @@ it('ignores drains that the user stopped, other nodes and backups', async () => 
     id: 'o3',
     action: { kind: 'swarm.backup', node: 'node3', consent: false },
   })
-  // Show and hide a notice for another operation. Updates arrive in order, so this waits for all earlier updates.
+  // Updates arrive in order. Once the notice for this extra operation appears, all earlier updates have been
+  // processed.
   view.emitOperation({ ...interrupted, id: 'o4' })
   expect(await screen.findByText(/Swarmdeck quit/)).toBeVisible()
   view.emitOperation({ ...interrupted, id: 'o4', error: null })

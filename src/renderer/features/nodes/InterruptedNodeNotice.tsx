@@ -16,7 +16,7 @@ export interface InterruptedNodeNoticeProps {
   readonly node: SwarmNode
 }
 
-/** Returns null for operations other than drain and remove, which get no notice. */
+/** Returns the verb for the notice, or null if the operation is not a node drain or removal. */
 const activityOf = ({ action }: Operation): string | null => {
   if (action.kind === 'node.drain') return 'draining'
   return action.kind === 'node.remove' ? 'removing' : null

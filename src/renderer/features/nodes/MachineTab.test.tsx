@@ -38,7 +38,7 @@ const renderTab = (link: Partial<NodeLink> | null, context: RenderClusterOptions
 const press = (name: string | RegExp) => userEvent.click(screen.getByRole('button', { name }))
 
 describe('a working connection', () => {
-  it('shows the route, latency, root access and system information', async () => {
+  it('shows the connection method, latency, root access and system information', async () => {
     renderTab({ way: 'throughManager', address: 'root@10.20.0.14 through root@10.20.0.11' })
     expect(screen.getByText('Ready')).toBeVisible()
     expect(screen.getByText(/as a jump host/)).toBeVisible()
@@ -186,7 +186,7 @@ describe('a failed connection', () => {
     renderTab({ state: failed('ssh.hostKeyChanged', 'It changed.', { details: hostKey }) })
     expect(screen.queryByRole('button', { name: /trust|Verify/i })).toBeNull()
   })
-  it('shows no alert if there is simply no route', () => {
+  it('shows no alert if no connection method is available for the node', () => {
     renderTab({ way: null, address: '', state: failed('nodeLink.none', 'Not known.') })
     expect(screen.getByText('No connection to node4.')).toBeVisible()
     expect(screen.getByText('None')).toBeVisible()
@@ -194,8 +194,8 @@ describe('a failed connection', () => {
   })
 })
 
-describe('a custom route', () => {
-  it('defaults to the cluster’s SSH user and the node’s address, and is submitted for testing', async () => {
+describe('custom connection settings', () => {
+  it('default to the cluster’s SSH user and the node’s address, and are submitted for testing', async () => {
     const endpoint = {
       kind: 'ssh',
       host: 'm',
@@ -229,7 +229,7 @@ describe('a custom route', () => {
     )
     await waitFor(() => expect(screen.queryByRole('dialog')).toBeNull())
   })
-  it('shows an error and keeps the dialog open if it leads to another node', async () => {
+  it('are rejected without closing the dialog if they connect to a different node', async () => {
     const view = renderTab(
       {},
       {
@@ -246,7 +246,7 @@ describe('a custom route', () => {
     expect(await screen.findByText('It leads to node9, which is another node.')).toBeVisible()
     expect(view.inputsOf('nodes.setLink')).toHaveLength(1)
   })
-  it('is not submitted while a field is invalid', async () => {
+  it('are not submitted while a field is invalid', async () => {
     const view = renderTab({})
     await press('Set custom route…')
     await press('Test and save')

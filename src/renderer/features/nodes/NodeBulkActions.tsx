@@ -46,7 +46,7 @@ export function NodeBulkActions({ nodes }: NodeBulkActionsProps) {
   )
 }
 
-/** All buttons except Remove. */
+/** The buttons that change the availability or role of the nodes. */
 export function NodeButtons({ nodes }: NodeBulkActionsProps) {
   const managerCount = useClusterSelect(
     (state) => state.nodes.filter(({ role }) => role === 'manager').length,

@@ -1,4 +1,5 @@
-// The direct connection to a node: its route, status, errors and settings.
+// Shows how Swarmdeck connects to a node and whether that connection works. The user can test the connection
+// or enter custom settings.
 import { Button } from '@mantine/core'
 import { useState } from 'react'
 import type { SwarmNode } from '../../../shared/model/node.ts'

@@ -1,4 +1,4 @@
-// Docker's disk usage on a node by category, with the largest item in each.
+// Shows Docker's disk usage on a node by category, such as images or volumes, and each category's largest item.
 import { useQuery } from '@tanstack/react-query'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { NodeDisk, NodeLink } from '../../../shared/model/nodeLink.ts'
@@ -87,8 +87,8 @@ interface DiskUsageProps {
 
 export function DiskUsage({ disk: { parts: categories, notes }, used, total }: DiskUsageProps) {
   const dockerBytes = categories.reduce((sum, { bytes }) => sum + bytes, 0)
-  // Clamp to zero, because Docker can report more usage than the file system. The two count links and sparse
-  // files differently.
+  // Docker can report more usage than the file system does, because they count links and sparse files
+  // differently. Do not let the difference become negative.
   const otherBytes = used === null ? 0 : Math.max(0, used - dockerBytes)
   const rows = [
     ...categories.map(({ kind, bytes, largest }) => ({

@@ -76,7 +76,7 @@ function Title({
   )
 }
 
-/** A warning icon for the tab, shown if losing this node would leave a service down or without its data. */
+/** The warning icon on the "If it fails" tab. Shown if losing the node would leave a service down or without data. */
 export function FailureWarningIcon(props: Props) {
   const { data } = useNodeFailure(props)
   const isBad = data?.findings.some(({ tone }) => tone === 'bad') === true

@@ -11,7 +11,7 @@ const valueOf = (line: number) => screen.getByRole('textbox', { name: `Value of 
 const keys = () =>
   screen.getAllByRole('textbox', { name: /^Key of label/ }).map((each) => each.getAttribute('value'))
 
-it('sends the labels from the start of the edit, so that concurrent additions are kept', async () => {
+it('also sends the original labels, so that labels added by someone else are not lost', async () => {
   const view = renderCluster(editorWith({ zone: 'a' }))
   await userEvent.type(valueOf(1), 'b')
   view.rerender(editorWith({ zone: 'a', added: '1' }))
@@ -27,7 +27,7 @@ it('sends the labels from the start of the edit, so that concurrent additions ar
   )
 })
 
-it('returns to the live labels once they include the edit', async () => {
+it('discards the draft once the node’s labels include the user’s changes', async () => {
   const view = renderCluster(editorWith({ zone: 'a' }))
   await userEvent.type(valueOf(1), 'b')
   expect(screen.getByRole('button', { name: 'Undo changes' })).toBeVisible()

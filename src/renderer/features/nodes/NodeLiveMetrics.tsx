@@ -1,4 +1,5 @@
-// Current metrics that the charts do not show: per-core usage, load, swap and pressure.
+// Shows current node metrics that have no chart: usage per core, load average, swap and Linux pressure stall
+// information (PSI).
 import type { NodeMetrics } from '../../../shared/model/metrics.ts'
 import { useMetrics } from '../../api/metrics.ts'
 import { FactStrip } from '../../ui/FactStrip.tsx'

@@ -30,7 +30,7 @@ export interface NodeMenuProps {
   readonly overflowOnly?: boolean
 }
 
-/** The menu with its button, for the page header. */
+/** The node menu together with the button that opens it. Used in the page header. */
 export function NodeMenu(props: NodeMenuProps) {
   return (
     <Menu position="bottom-end" withinPortal>

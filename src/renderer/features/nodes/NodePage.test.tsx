@@ -1,4 +1,4 @@
-// The node page for a node that is down, has left the swarm or was removed.
+// Tests the node page with a node that is down, has left the swarm or was removed.
 import { screen } from '@testing-library/react'
 import { Navigate, Route, Routes } from 'react-router'
 import { expect, it } from 'vitest'
@@ -52,7 +52,7 @@ it('warns about a task that started with an empty volume', async () => {
   expect(await screen.findByText('Started with an empty volume; the data is on node1')).toBeVisible()
 })
 
-it('offers to remove the entry of a node that left', async () => {
+it('offers to remove a node that has left the swarm', async () => {
   const left = reason({
     kind: 'nodeLeft',
     text: 'node4 left the swarm; its old entry can be removed',

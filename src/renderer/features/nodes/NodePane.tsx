@@ -95,10 +95,10 @@ function LargestTasks({ node: { id } }: SectionProps) {
   const running = (tasksByNode.get(id) ?? []).filter(({ phase }) => phase === 'running')
   const largest = running
     .flatMap((task) => {
-      const matching = metrics.tasks.get(task.id)
-      return matching?.memoryUsed === undefined || matching.memoryUsed === null
+      const taskMetrics = metrics.tasks.get(task.id)
+      return taskMetrics?.memoryUsed === undefined || taskMetrics.memoryUsed === null
         ? []
-        : { task, memory: matching.memoryUsed, cpu: matching.cpuPercent }
+        : { task, memory: taskMetrics.memoryUsed, cpu: taskMetrics.cpuPercent }
     })
     .toSorted((a, b) => b.memory - a.memory)
     .slice(0, MAX_TASKS)

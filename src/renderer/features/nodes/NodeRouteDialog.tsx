@@ -60,7 +60,7 @@ export function NodeRouteDialog({ connectionId, node, link, onClose }: NodeRoute
         onSubmit={save}
         onCancel={onClose}
         submitLabel="Test and save"
-        intro="Swarmdeck tests the route and saves it only if it leads to this node. Nothing is changed on the node."
+        intro="Swarmdeck tests these settings and saves them only if they connect to this node. Nothing is changed on the node."
         errorTitle="The route was not saved."
         note={form.hasSecret && describeSecretStorage(app.data?.secrets ?? null)}
       >
@@ -73,8 +73,8 @@ export function NodeRouteDialog({ connectionId, node, link, onClose }: NodeRoute
 }
 
 /**
- * Starts from the node's custom connection settings. If it has none, uses the cluster's SSH settings with
- * the node's address.
+ * Fills the form with the node's custom connection settings. If the node has none, the form gets the cluster's
+ * SSH settings and the node's address.
  */
 function initialForm(
   custom: Endpoint | null,

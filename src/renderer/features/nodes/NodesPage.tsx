@@ -147,7 +147,7 @@ export function NodesPage() {
   )
 }
 
-/** Problems found by node metrics or the network test. */
+/** Matches the health problems that are shown in a node's table row. */
 const isNodeProblem = (kind: HealthReason['kind']): boolean =>
   kind === 'diskFull' || kind === 'memoryFull' || kind === 'networkBroken'
 

@@ -1,4 +1,5 @@
-// Shows where each service's tasks go when a node is drained. Services that cannot be placed come first.
+// Shows where each service's tasks will move when a node is drained. Services that no other node can run are
+// listed first.
 import type { ServiceRelocation } from '../../../shared/model/operation.ts'
 import { formatCount, formatList } from '../../ui/format.ts'
 import { SimpleTable } from '../../ui/SimpleTable.tsx'
@@ -61,7 +62,7 @@ function Table({ placements }: Pick<PlacementTableProps, 'placements'>) {
             render: ({ fate, to, note }) => (
               <>
                 {to.length === 0 ? outcomes[fate].word : <span title={to.join(', ')}>{formatNodes(to)}</span>}
-                {/* Placement failures are already explained in the list of consequences. */}
+                {/* If tasks cannot be placed, the dialog already explains why, so the note is omitted. */}
                 {note !== '' && fate !== 'nowhere' && fate !== 'partly' && (
                   <span className={classes.note}>{note}</span>
                 )}

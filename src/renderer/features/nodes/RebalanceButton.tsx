@@ -13,7 +13,7 @@ import { useBlocked } from '../actions/useBlocked.ts'
  * on every cluster update would be too slow.
  */
 const MAX_LIVE_CHECK_SERVICES = 500
-/** The most services that one rebalance action accepts. Services with the most tasks to move take priority. */
+/** The limit for one rebalance action. Above it, only the services with the most tasks to move are included. */
 const MAX_SERVICES_PER_ACTION = 500
 const balancedMessage = 'Already balanced'
 

@@ -12,7 +12,7 @@ import classes from './UnreachableNodesNotice.module.css'
 export interface UnreachableNodesNoticeProps {
   readonly connectionId: string
   readonly nodes: readonly NodeReadStatus[]
-  /** The missing data, for example `volumes`. */
+  /** A plural noun for the data that could not be loaded, such as `volumes`. */
   readonly subject: string
   readonly onRetry: () => void
 }

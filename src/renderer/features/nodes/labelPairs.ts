@@ -19,7 +19,7 @@ const changedKeys = (from: Labels, to: Labels): readonly string[] =>
 
 export const sameLabels = (one: Labels, other: Labels): boolean => changedKeys(one, other).length === 0
 
-/** Returns true if every label change from `from` to `wanted` is already present in `current`. */
+/** The user edited the labels `from` into `wanted`. Returns true if `current` already has all these changes. */
 export function includesEdit(from: Labels, wanted: Labels, current: Labels): boolean {
   const missing = new Set(changedKeys(current, wanted))
   return changedKeys(from, wanted).every((key) => !missing.has(key))

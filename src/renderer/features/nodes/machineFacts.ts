@@ -12,7 +12,7 @@ export interface MachineFact {
 
 /** Warn if less than this fraction of the disk is free. Docker fails unpredictably on a full disk. */
 const LOW_DISK_RATIO = 0.1
-/** Warn at this clock skew, because a larger skew can cause problems with certificates and Raft. */
+/** Warn if a node's clock is off by this much, because clock skew can break certificates and Raft. */
 const MAX_CLOCK_SKEW_MS = 2000
 
 /** @param now milliseconds since the epoch */

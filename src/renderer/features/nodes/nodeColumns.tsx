@@ -30,7 +30,7 @@ export interface NodeRow {
   readonly node: SwarmNode
   readonly tasks: readonly Task[]
   readonly running: number
-  /** Null while loading. */
+  /** Swarmdeck's direct connection to the node. Null while loading. */
   readonly link: NodeLink | null
   /** A disk, memory or network problem on this node. */
   readonly problem: HealthReason | null
@@ -80,7 +80,7 @@ function NodeTasks({ node, tasks }: NodeTasksProps) {
   )
 }
 
-/** @param sortMetrics the throttled values that the metric columns are sorted by */
+/** @param sortMetrics the metrics used for sorting. They update slowly, so that rows do not keep moving. */
 export function nodeColumns(connectionId: string, sortMetrics: ThrottledMetrics): readonly Column<NodeRow>[] {
   return [
     {
@@ -99,8 +99,8 @@ export function nodeColumns(connectionId: string, sortMetrics: ThrottledMetrics)
       id: 'name',
       label: 'Name',
       width: 104,
-      // Make the column wider so that hostnames are not truncated. They often differ only in their last digits,
-      // and digits are wide.
+      // Reserve two extra characters to avoid truncation, because hostnames often differ only in their last
+      // digits.
       characters: ({ node }) => node.hostname.length + 2,
       hideable: false,
       sortBy: ({ node }) => node.hostname,
@@ -246,7 +246,10 @@ export function nodeColumns(connectionId: string, sortMetrics: ThrottledMetrics)
 /** Counts only the tasks that are currently on the node. */
 const countRestarts = ({ tasks }: NodeRow): number => tasks.reduce((sum, task) => sum + task.restarts, 0)
 
-/** Returns Docker's message if the node is not responding. Otherwise returns the node's health problem. */
+/**
+ * Returns the problem to show in a node's table row. This is Docker's message if the node is not responding,
+ * or else a disk, memory or network problem.
+ */
 export function nodeReason(row: NodeRow): RowReason | null {
   const { status } = statusOfRow(row)
   if (status === 'bad') return row.node.message === '' ? null : { status, text: row.node.message }

@@ -98,7 +98,7 @@ const refused = (code: 'swarm.quorumAtRisk' | 'nodeLink.none' | 'swarm.lastManag
 
 describe('demoting', () => {
   const demotion: ActionInput = { kind: 'node.role', node: 'n3', role: 'worker', from: 'manager' }
-  it('requires force and the typed name if it breaks the quorum', async () => {
+  it('requires the force option and typing the node name if the swarm would lose its quorum', async () => {
     const dialog = open([demotion], (action) => {
       if (action.kind !== 'node.role' || action.force !== true) throw refused('swarm.quorumAtRisk', true)
       return preview({ title: 'Demote node3 to worker?', confirm: 'Demote node3', typedName: 'node3' })
@@ -134,7 +134,7 @@ describe('draining', () => {
     { service: 'agent', tasks: 1, fate: 'ends', to: [], note: 'One runs on each node.' },
     { service: 'backup', tasks: 1, fate: 'finishes', to: [], note: 'The drain waits for it.' },
   ]
-  it('shows where tasks can move, with unplaceable services first', async () => {
+  it('shows where tasks can move, and first lists the services that cannot move', async () => {
     open([{ kind: 'node.drain', node: 'n3' }], () => preview({ places }))
     const region = await screen.findByRole('region', { name: 'Where its tasks go' })
     const rows = within(region)
@@ -148,7 +148,7 @@ describe('draining', () => {
       'web2node1 and node2',
     ])
   })
-  it('updates the preview and the action when scaling up first is turned on', async () => {
+  it('updates the preview and the action when the user chooses to scale up before draining', async () => {
     const dialog = open([{ kind: 'node.drain', node: 'n3', from: 'active' }], (action) =>
       preview({ places, commands: [JSON.stringify(action)] }),
     )
@@ -163,7 +163,7 @@ describe('draining', () => {
       scaleUpFirst: true,
     })
   })
-  it('uses the names from the previews for several nodes, and lists the other nodes in each action', async () => {
+  it('shows the hostnames when draining several nodes, and tells each action about the other nodes', async () => {
     const dialog = open(
       [
         { kind: 'node.drain', node: 'n2' },

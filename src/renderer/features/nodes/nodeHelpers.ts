@@ -24,7 +24,7 @@ export const availabilityVerbs: Readonly<Record<Availability, string>> = {
   drain: 'Drain',
 }
 
-/** Uses the node id, because hostnames are not unique. */
+/** The action refers to the node by ID, because hostnames are not unique. */
 export const toAvailabilityAction = (node: SwarmNode, availability: Availability): ActionInput => ({
   kind: 'node.availability',
   node: node.id,
@@ -38,7 +38,7 @@ export const toDrainAction = (node: SwarmNode): ActionInput => ({
   from: node.availability,
 })
 
-/** Promotes a worker, demotes a manager. */
+/** Returns the action that promotes a worker or demotes a manager. */
 export const toRoleAction = (node: SwarmNode): ActionInput => ({
   kind: 'node.role',
   node: node.id,
@@ -53,7 +53,7 @@ export function getRoleDisabledReason(nodes: readonly SwarmNode[], managers: num
   if (nodes.length > 1) {
     return first?.role === 'manager'
       ? 'Demote one node at a time, because each demotion changes the quorum'
-      : 'Promote one node at a time, so that each is ready before the next'
+      : 'Promote one node at a time, so that each new manager is ready before you add the next'
   }
   return first?.role === 'manager' && managers === 1 ? 'This node is the only manager' : null
 }
@@ -74,7 +74,7 @@ export function getRemoveDisabledReason(
 export const formatLabels = (labels: Readonly<Record<string, string>>): readonly string[] =>
   Object.entries(labels).map(([key, value]) => (value === '' ? key : `${key}=${value}`))
 
-/** For example `Reading 8 nodes, 6 responded`. */
+/** Describes the progress of querying all nodes, such as `Reading 8 nodes, 6 responded`. */
 export function formatReadProgress(nodes: readonly NodeReadStatus[]): string {
   const responded = nodes.filter(({ state }) => state !== 'waiting').length
   if (nodes.length === 0) return 'Reading the nodes'

@@ -8,7 +8,7 @@ const failed = (error: AppError) =>
   ({ state: 'failed', testedAt: '2026-01-01T10:00:00.000Z', error: error.toData() }) as const
 
 describe('a node connection', () => {
-  it('is not shown as failed if it has no route', () => {
+  it('is not shown as failed if no connection method is available', () => {
     expect(linkStatus(failed(new AppError('nodeLink.none', 'x')))).toEqual({ status: 'idle', word: 'None' })
     expect(linkStatus(failed(new AppError('ssh.hostKeyUnknown', 'x'))).status).toBe('warn')
     expect(linkStatus(failed(new AppError('ssh.unreachable', 'x')))).toEqual({
@@ -20,7 +20,7 @@ describe('a node connection', () => {
     expect(describeRootAccess('none', 'tls a:2376')).toBe('No: this connection type cannot run commands')
     expect(describeRootAccess('none', 'ops@a')).toMatch(/neither root nor sudo/)
   })
-  it('lists its attempts only if several routes were tried', () => {
+  it('lists its attempts only if several connection methods were tried', () => {
     const attempts = [
       { way: 'direct', address: 'root@a', code: 'ssh.unreachable', message: 'a is not responding.' },
       { way: 'throughManager', address: 'root@a through root@m', code: 'timeout', message: 'Not connected.' },

@@ -1,10 +1,10 @@
-// Labels for the status, route and root access of a node connection.
+// Display text for Swarmdeck's connection to a node: its status, connection method and root access.
 import { assertNever, type ErrorCode } from '../../../shared/errors.ts'
 import type { NodeLink, NodeLinkState, NodeRoute } from '../../../shared/model/nodeLink.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import type { LabeledStatus } from '../../ui/status.ts'
 
-/** If Swarmdeck has no route to the node, the status is `None`. This does not count as a failure. */
+/** If no connection method is available for the node, the status is `None` instead of `Failed`. */
 export function linkStatus(state: NodeLinkState): LabeledStatus {
   switch (state.state) {
     case 'untested':
@@ -24,7 +24,7 @@ export function linkStatus(state: NodeLinkState): LabeledStatus {
 
 function failedStatus(code: ErrorCode): LabeledStatus {
   if (code === 'nodeLink.none') return { status: 'idle', word: 'None' }
-  // These are not failures. The connection is waiting for the user.
+  // These errors are shown as warnings, because the connection only needs input from the user.
   if (code === 'ssh.hostKeyUnknown') return { status: 'warn', word: 'New key' }
   if (code === 'ssh.secretNeeded' || code === 'ssh.passphraseNeeded')
     return { status: 'warn', word: 'Prompt' }
@@ -51,7 +51,7 @@ const rootAccessLabels: Readonly<Record<Extract<NodeLinkState, { state: 'ready' 
 export const describeRootAccess = (root: keyof typeof rootAccessLabels, address: string): string =>
   /^(?:tls|demo) /.test(address) ? 'No: this connection type cannot run commands' : rootAccessLabels[root]
 
-/** One attempt of a failed connection test, taken from the error details. */
+/** A connection method that was tried during a failed connection test, and the reason why it failed. */
 export interface RouteAttempt {
   readonly way: string
   readonly address: string
@@ -65,7 +65,7 @@ const routeLabels: Readonly<Record<string, string>> = {
   own: 'Custom route',
 }
 
-/** Empty unless more than one route was tried. */
+/** Lists the failed connection attempts. A single attempt is not listed, because the error already describes it. */
 export function listRouteAttempts(link: NodeLink): readonly RouteAttempt[] {
   if (link.state.state !== 'failed') return []
   const attempts: unknown = link.state.error.details?.['tried']
@@ -78,14 +78,14 @@ export function listRouteAttempts(link: NodeLink): readonly RouteAttempt[] {
   return all.length > 1 ? all : []
 }
 
-/** The shell command that runs `docker info` on the node over the same route. */
+/** Returns a shell command that connects to the node the same way Swarmdeck does and runs `docker info`. */
 export function linkCommand({ address }: Pick<NodeLink, 'address'>): string {
   const [target = '', through = ''] = address.split(' through ')
   if (target.startsWith('tls '))
     return shellLine(['docker', '-H', `tcp://${target.slice(4)}`, '--tlsverify', 'info'])
   if (!target.includes('@')) return 'docker info'
   const jump = through === '' ? [] : ['-J', through.replaceAll(', ', ',')]
-  // ssh accepts a port in the destination only in URL form.
+  // ssh does not accept `user@host:port`, so an address with a port must be written as an ssh:// URL.
   const hasPort = /:\d+$/.test(target) && (target.match(/:/g)?.length === 1 || target.includes(']:'))
   return shellLine(['ssh', ...jump, hasPort ? `ssh://${target}` : target, 'docker', 'info'])
 }

@@ -1,4 +1,5 @@
-// State of the label editor. It keeps the original labels, because someone else may change them during the edit.
+// The state of the label editor. It remembers the original labels, so that the user's changes can be told
+// apart from changes that someone else makes at the same time.
 import { useState } from 'react'
 import type { KeyValue } from '../../ui/KeyValueEditor.tsx'
 import { includesEdit, labelsOf, pairsOf, sameLabels, type Labels } from './labelPairs.ts'
@@ -12,7 +13,7 @@ export interface LabelEdit {
   readonly discard: () => void
 }
 
-/** @param liveLabels the node's current labels. When these labels include the user's edits, the draft is cleared. */
+/** @param liveLabels the node's current labels. Once they include the user's changes, the draft is discarded. */
 export function useLabelEdit(liveLabels: Labels): LabelEdit {
   const [edit, setEdit] = useState<Pick<LabelEdit, 'pairs' | 'from'> | null>(null)
   const [previousLabels, setPreviousLabels] = useState(liveLabels)

@@ -6,7 +6,7 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { useLatestStreamItem } from '../../api/useLatestStreamItem.ts'
 
 export interface NodeLinks {
-  /** Keyed by node id. Null while loading. */
+  /** Swarmdeck's connection to each node, by node ID. Null while loading. */
   readonly links: ReadonlyMap<string, NodeLink> | null
   readonly error: AppErrorData | null
 }

@@ -66,7 +66,7 @@ export function OperationList({ operations, onCleared }: OperationListProps) {
 
 interface OperationRowProps {
   readonly operation: Operation
-  /** Null if the connection has been removed. */
+  /** The name of the cluster. Null if the cluster has been removed from Swarmdeck. */
   readonly cluster: string | null
 }
 

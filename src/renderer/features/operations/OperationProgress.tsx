@@ -1,4 +1,5 @@
-// An operation's progress bar. It has one segment per item for up to 12 items, and is continuous otherwise.
+// An operation's progress bar. Up to 12 items, such as tasks, get one segment each. For more items, the bar is
+// continuous.
 import type { Operation } from '../../../shared/model/operation.ts'
 import { formatCount } from '../../ui/format.ts'
 import typography from '../../ui/typography.module.css'

@@ -73,7 +73,7 @@ test('shows the steps of a running operation and marks the current step', () => 
   expect(items[1]).toHaveAttribute('aria-current', 'step')
 })
 
-test('Stop sends one request and changes to Stopping', async () => {
+test('clicking "Stop" sends one request and changes the label to "Stopping"', async () => {
   const { stop } = show(operation())
   await userEvent.click(screen.getByRole('button', { name: 'Stop: Draining node3' }))
   expect(stop).toHaveBeenCalledExactlyOnceWith({ operationId: 'o1' })
@@ -88,7 +88,7 @@ test('Stop can be retried if the request fails', async () => {
   await waitFor(() => expect(screen.getByRole('button', { name: 'Stop: Draining node3' })).toBeEnabled())
 })
 
-test('a change that Docker carries out offers only Stop following', () => {
+test('offers "Stop following" instead of "Stop" if Docker performs the change', () => {
   show(operation({ ending: 'detach', steps: [] }))
   expect(screen.getByRole('button', { name: 'Stop following' })).toBeEnabled()
   expect(screen.queryByRole('list', { name: /^Steps/ })).toBeNull()

@@ -17,7 +17,7 @@ it('clicking a failed operation shows its error', async () => {
   expect(screen.getByRole('alert')).toHaveTextContent('ops does not have root access.')
 })
 
-it('shows the URL of a finished deploy in the strip and in its log', async () => {
+it('shows the URL of a finished deployment in the collapsed tray and in the log', async () => {
   const log = [{ at: endedAt, text: 'Open http://10.0.0.2:8080 (node2)' }]
   renderCluster(<OperationsTray />).emitOperation(
     operation({ title: 'Deploying shop', state: 'converged', endedAt, log }),

@@ -27,7 +27,7 @@ import classes from './Operations.module.css'
 
 export function OperationsTray() {
   const operations = useOperations()
-  // Without operations, skip the tray and its timer, which rerenders every second.
+  // The tray rerenders every second, so do not mount it if there are no operations.
   return operations.length === 0 ? null : <Tray operations={operations} />
 }
 
@@ -77,8 +77,8 @@ interface StripItemProps {
   readonly operation: Operation
   readonly now: number
   /**
-   * True if the tray is collapsed. Open and Undo are shown only then, because the expanded list has its own
-   * buttons.
+   * Only the collapsed tray shows the "Open" link and the "Undo" button. The expanded list has its own
+   * controls.
    */
   readonly isCollapsed: boolean
   /** Expands the list, which shows the error details. */

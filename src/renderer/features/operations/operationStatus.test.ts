@@ -23,7 +23,7 @@ test('shows a successful operation only briefly', () => {
   expect(ids([operation('a', { state: 'converged', endedAt: ago(60) })])).toEqual([])
 })
 
-test('shows the latest operation for longer if it has an undo or a URL', () => {
+test('shows the latest operation for longer if it can be undone or has a URL', () => {
   const ended = { state: 'converged', endedAt: ago(60) } as const
   const undo = { kind: 'service.restart', service: 'web' } as const
   const log = [{ at: ago(60), text: 'Open http://10.0.0.2:8080 (node2)' }]

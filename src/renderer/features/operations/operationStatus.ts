@@ -26,10 +26,10 @@ export const operationStatus = ({
 
 /** How long a successful operation stays in the collapsed tray. */
 const SUCCESS_VISIBLE_MS = 12_000
-/** If the latest operation has an Undo button or a URL, the collapsed tray shows the operation for this long. */
+/** The most recently finished operation stays visible longer if it has an Undo button or a URL to open. */
 const ACTIONABLE_VISIBLE_MS = 120_000
 
-/** Parses the last log line of a deploy, such as `Open http://10.0.0.2:8080 (node2)`. */
+/** Extracts the URL from the last log line of a deployment, such as `Open http://10.0.0.2:8080 (node2)`. */
 export const getDeployedUrl = ({ state, log }: Pick<Operation, 'state' | 'log'>): string | null =>
   state === 'converged' ? (/^Open (https?:\/\/\S+)/.exec(log.at(-1)?.text ?? '')?.[1] ?? null) : null
 
@@ -60,7 +60,10 @@ export function selectTrayOperations(operations: readonly Operation[], now: numb
     .sort((a, b) => (a.startedAt < b.startedAt ? -1 : 1))
 }
 
-/** Returns text such as `step 2 of 5`. Returns null if the operation has only one step or shows a task count. */
+/**
+ * Returns text such as `step 2 of 5` for a running multi-step operation. Returns null if the operation already
+ * shows a progress bar.
+ */
 export function formatCurrentStep({ state, steps, progress }: Operation): string | null {
   const stepIndex = steps.findIndex((step) => step.state === 'running')
   const hasTaskCount = progress !== null && progress.total > 0

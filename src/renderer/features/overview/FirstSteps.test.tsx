@@ -10,7 +10,7 @@ import { FirstSteps } from './FirstSteps.tsx'
 
 const Shown = () => <FirstSteps state={useCluster()} />
 
-it('creates the sample service and then links to its page', async () => {
+it('creates the sample service and then shows a link to it', async () => {
   const page = renderCluster(<Shown />, {
     answers: {
       'actions.preview': () => ({

@@ -30,7 +30,7 @@ const createSample: ActionInput = {
 
 const isSample = ({ name, image }: Service): boolean => name === 'hello' && /^nginx:[\d.]+-alpine/.test(image)
 
-/** Shown until the cluster has a service other than the sample. */
+/** This panel is shown while the cluster is empty or runs only the sample service. */
 export function FirstSteps({ state }: { readonly state: ClusterSnapshot }) {
   const { connection, services, synced } = state
   const [firstService] = services

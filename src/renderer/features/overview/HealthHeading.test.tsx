@@ -22,7 +22,7 @@ const degraded = ['web', 'api', 'db', 'cache'].map((name) =>
   reason({ text: `${name} runs 1 of 2 replicas`, link: { kind: 'service', id: name, name } }),
 )
 
-it('lists five reasons and expands to show the rest', async () => {
+it('lists five problems and expands to show the rest', async () => {
   const reasons = ['web', 'api', 'db', 'cache', 'mail', 'cron', 'proxy'].map((name) =>
     reason({ text: `${name} runs 1 of 2 replicas`, link: { kind: 'service', id: name, name } }),
   )
@@ -38,7 +38,7 @@ it('shows the timestamp of stale data', () => {
   expect(screen.getByRole('heading').textContent).toMatch(/^As of /)
 })
 
-it('shows worse health immediately and holds it for five seconds', () => {
+it('updates immediately if health gets worse, and keeps that headline for five seconds', () => {
   vi.useFakeTimers()
   try {
     const heading = (overrides: Parameters<typeof health>[0]) => (

@@ -14,7 +14,8 @@ const weights = { healthy: 0, degraded: 1, critical: 2 } as const
 
 /**
  * Throttles changes to the health headline, so that it stays readable while the cluster changes quickly.
- * If health gets worse, the headline updates immediately. Otherwise each headline stays for at least `HOLD_MS`.
+ * If health gets worse, the headline updates immediately. Otherwise each headline stays for at least
+ * `MIN_DISPLAY_MS`.
  */
 function useThrottledHealth(health: ClusterHealth | null): ClusterHealth | null {
   const [displayed, setDisplayed] = useState({ health, since: 0 })

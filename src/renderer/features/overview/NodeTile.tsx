@@ -1,4 +1,5 @@
-// One node on the map: name, role, state, hardware, and its tasks as a honeycomb.
+// A node's tile on the Overview page. It shows the node's name, role, state and hardware, and one hexagon per
+// task.
 import { memo } from 'react'
 import { Link } from 'react-router'
 import type { SwarmNode } from '../../../shared/model/node.ts'

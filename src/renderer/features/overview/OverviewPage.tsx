@@ -1,4 +1,4 @@
-// The cluster overview: health, findings, recent failures, task placement and latest events.
+// The Overview page shows the cluster's health, current problems, recent failures, nodes and latest events.
 import { useMemo } from 'react'
 import { Link } from 'react-router'
 import { address } from '../../api/addresses.ts'
@@ -19,7 +19,7 @@ import { RecentFailures } from './RecentFailures.tsx'
 import { SinglePointsOfFailure } from './SinglePointsOfFailure.tsx'
 import classes from './Overview.module.css'
 
-/** Failures are filtered from the general event list, so fetch enough events to cover a day. */
+/** The "Recent failures" panel searches these events, so fetch enough of them to cover a typical day. */
 const MAX_EVENTS = 200
 
 const MAX_ROWS = 10

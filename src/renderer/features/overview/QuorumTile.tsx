@@ -54,7 +54,7 @@ export function QuorumTile({ quorum, nodes }: QuorumTileProps) {
   )
 }
 
-/** One segment per manager, with a marker at the number of managers required for quorum. */
+/** A bar with one segment per manager. A marker shows how many managers are required for quorum. */
 function QuorumBar({ quorum: { managers, reachable, needed } }: Pick<QuorumTileProps, 'quorum'>) {
   return (
     <div className={classes.quorumBar} aria-hidden="true">

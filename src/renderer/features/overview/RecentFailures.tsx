@@ -48,7 +48,7 @@ export function RecentFailures({ state, events }: RecentFailuresProps) {
             const { type, actorId, actorName, text, at } = event
             const isNode = type === 'node'
             const exists = (isNode ? nodesById : servicesById).has(actorId)
-            // For repeated failures, the first line shows the count and the second shows the last exit.
+            // The text for repeated failures has the form "<count>, last: <exit>". Show the parts on two lines.
             const [headline = text, last] = text.split(', last: ')
             const name = actorName || nodesById.get(actorId)?.hostname || actorId
             return (

@@ -31,13 +31,13 @@ test('intentional changes are mentioned even if the cluster is healthy', () => {
   )
 })
 
-test("the object's name is a link in the reason's tone, and the rest is plain text", () => {
+test('links the name of the affected object, colors it by severity, and leaves the rest as plain text', () => {
   const segments = healthSentence(health({ overall: 'degraded', reasons: [reason()] }), [])
   expect(segments[2]).toMatchObject({ kind: 'link', text: 'web', tone: 'warn', target: { id: 's1' } })
   expect(segments[3]).toEqual({ kind: 'text', text: ' runs 1 of 2 replicas' })
 })
 
-test('with several problems, names one of each kind first and counts the rest', () => {
+test('lists one problem of each kind first, and shows a count of the remaining problems', () => {
   const link = { kind: 'node', id: 'n3', name: 'node3' } as const
   const down = reason({ kind: 'nodeDown', text: 'node3 is down', link })
   const degraded = ['a', 'b', 'c', 'd'].map((name) =>
@@ -51,7 +51,7 @@ test('with several problems, names one of each kind first and counts the rest', 
   expect(sentenceFor(...degraded, down, full)).toBe('6 problems: a, node3, b and 2 more.')
 })
 
-test('a lost quorum leads the sentence', () => {
+test('the headline starts with "No quorum" if the quorum is lost', () => {
   const lost = reason({
     kind: 'quorumLost',
     severity: 'critical',

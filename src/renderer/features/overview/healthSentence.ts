@@ -1,4 +1,4 @@
-// Builds the overview's headline: the overall health, then the reasons with links.
+// Builds the headline of the Overview page. It states the overall health and links to the affected objects.
 import type { ClusterHealth, HealthReason } from '../../../shared/model/cluster.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { address } from '../../api/addresses.ts'
@@ -6,7 +6,7 @@ import { formatCount, formatPlural } from '../../ui/format.ts'
 
 export type Tone = 'ok' | 'busy' | 'warn' | 'bad' | 'hold'
 
-/** Plain text or a link. */
+/** A part of the headline. `lead` is the opening summary, such as `2 services down`. */
 export type SentencePart =
   | { readonly kind: 'lead'; readonly text: string }
   | { readonly kind: 'text'; readonly text: string }
@@ -18,10 +18,11 @@ export type SentencePart =
       readonly about: HealthReason['kind']
     }
 
-/** Limits the names in the headline, which must fit on one line. */
+/** The headline must fit on one line, so it names at most this many services and nodes. */
 const MAX_NAMES = 3
 
 /**
+ * Builds the headline as a list of text parts and links.
  * One problem: `1 service degraded: shop_search runs 2 of 3 replicas because no node fits.`
  * Several problems: `2 services crash looping, 1 node down: shop_api, node3 and shop_web.`
  */
@@ -70,8 +71,8 @@ export function healthSentence(
 }
 
 /**
- * Alternates between kinds of problems. Otherwise many crashing services could push a node failure out of the
- * headline.
+ * Reorders the problems so that one of each kind comes first. The headline names only the first few, so many
+ * crashing services could otherwise hide a node failure.
  */
 function interleaveByKind(reasons: readonly HealthReason[]): readonly HealthReason[] {
   const groups = [...Map.groupBy(reasons, ({ kind }) => kind).values()]
@@ -104,7 +105,10 @@ const mutedTones: Readonly<Partial<Record<HealthReason['kind'], Tone>>> = {
 export const toneOf = ({ severity, kind }: HealthReason): Tone =>
   severity === 'critical' ? 'bad' : (mutedTones[kind] ?? 'warn')
 
-/** The headline starts with problem counts, such as `2 services down`. These are their labels, in display order. */
+/**
+ * The headline starts with problem counts, such as `2 services down`. Each entry gives a kind of problem, its
+ * noun and its description. The counts appear in this order.
+ */
 const countLabels: readonly (readonly [
   HealthReason['kind'],
   'service' | 'node' | 'manager' | 'file server' | 'site outage',
@@ -165,8 +169,8 @@ const linkTo = (
 ): SentencePart => ({ kind: 'link', text, tone: toneOf(reason), target, about: reason.kind })
 
 /**
- * Appends the reason to the headline. If the text starts with an object's name, the name becomes a link.
- * Otherwise the whole text becomes a link.
+ * Appends a problem's description to the headline. If the description starts with the name of the service or
+ * node, only that name is linked. Otherwise the whole description is linked.
  */
 function addReason(segments: SentencePart[], reason: HealthReason): void {
   const because = causeOf(reason)
@@ -196,7 +200,7 @@ function causeOf({ kind, because }: HealthReason): string {
     kind === 'crashLooping' ? because.replace(/^.* restarts in [^,]*(?:, |$)/, '') : because,
   )
   if (clause === '') return ''
-  // A problem during an update is not the cause of the update, so "because" would be wrong.
+  // For these kinds, the text is a detail and not a cause, so introducing it with "because" would be wrong.
   const isParenthetical =
     kind === 'serviceUpdating' || kind === 'rolledBack' || kind === 'crashLooping' || kind === 'networkBroken'
   return isParenthetical ? ` (${clause})` : ` because ${clause}`

@@ -1,4 +1,5 @@
-// Unexpected failures of the last day: one row per service or node, newest first.
+// Selects the latest failure of each service or node, newest first. A failure is listed for a day, or for only
+// an hour if the service or node has recovered.
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 
 export interface Failure {

@@ -11,7 +11,7 @@ const point = (name: string, kind: 'oneReplica' | 'volume', remedy: string): Sin
   causes: [{ kind, text: '', remedy, action: null }],
 })
 
-test('services that only lack a second replica share a row until the list is expanded', () => {
+test('groups single-replica services into one row until the list is expanded', () => {
   const points = [
     point('db', 'volume', 'Use a share.'),
     ...['a', 'b', 'c', 'd', 'e', 'f'].map((name) => point(name, 'oneReplica', 'Run 2 replicas.')),

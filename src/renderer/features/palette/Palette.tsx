@@ -63,7 +63,7 @@ export function Palette({ connectionId }: { readonly connectionId: string | null
         aria-label="Search or run a command"
         leftSection={<IconSearch size={16} stroke={1.6} aria-hidden />}
       />
-      {/* Subscribes to all clusters, so it is mounted only while the palette is open. */}
+      {/* The result list subscribes to all clusters, so mount it only while the palette is open. */}
       {isOpen && <Entries query={query} connectionId={connectionId} focused={focused} />}
       <Spotlight.Footer className={classes.foot ?? ''}>
         Try &quot;scale web&quot; or &quot;drain node1&quot;
@@ -112,8 +112,8 @@ function Entries({ query, connectionId, focused }: EntriesProps) {
 }
 
 /**
- * Selects the first result after each render, so that Enter opens it. Mantine's Spotlight also tries to do
- * this, but too early.
+ * Selects the first result when the query changes or nothing is selected, so that Enter opens it. Mantine's
+ * Spotlight also tries to do this, but before the new results have rendered.
  */
 function useFirstSelected(query: string): void {
   const last = useRef(query)

@@ -2,11 +2,11 @@
 import { address } from '../../api/addresses.ts'
 
 export interface PageButton {
-  /** Shown in the palette. */
+  /** The text of the palette entry. */
   readonly label: string
   readonly keywords: string
   readonly page: (connectionId: string) => string
-  /** Must match the button's text or aria-label exactly. If omitted, the entry only opens the page. */
+  /** The exact text or aria-label of the button to click. If omitted, the palette entry only opens the page. */
   readonly buttonLabel?: string
   readonly allowedReadOnly?: true
 }
@@ -104,8 +104,8 @@ export const pageButtons: readonly PageButton[] = [
 const BUTTON_TIMEOUT_MS = 10_000
 
 /**
- * Clicks a button after its page has rendered. A disabled button is focused instead, which shows why it is
- * disabled.
+ * Waits for a button to appear on the given page, then focuses and clicks it. If the button is disabled, the
+ * focus opens a tooltip that explains why.
  */
 export function pressWhenShown(page: string, name: string): void {
   const deadline = Date.now() + BUTTON_TIMEOUT_MS

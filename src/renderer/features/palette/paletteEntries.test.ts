@@ -43,7 +43,7 @@ describe('the palette', () => {
     expect(effects('add machines', true)).toEqual([])
   })
 
-  test('offers a stack-scoped token only the entries that it can use', () => {
+  test('hides the entries that a token limited to certain stacks cannot use', () => {
     const scoped = [{ ...createState('lab'), connection: connection({ id: 'lab', stacks: ['shop'] }) }]
     expect(find('restart shop', scoped).map(({ label }) => label)).toEqual(['Restart shop_api…'])
     for (const query of ['drain node7', 'terminal node7', 'node7', 'new volume', 'free space'])
@@ -56,7 +56,7 @@ describe('the palette', () => {
     expect(labels('services')).toContain('Services @lab')
   })
 
-  test('treats a leading verb as an action on the rest of the query', () => {
+  test('treats a query such as "scale web" as an action followed by a name', () => {
     const [first] = find('sca shop')
     expect(first).toMatchObject({
       label: 'Scale shop_api…',
@@ -124,7 +124,7 @@ describe('the palette', () => {
     expect(find(query)[0]?.label).toBe(label)
   })
 
-  test('shows the equivalent shortcuts', () => {
+  test('shows the keyboard shortcut of each entry that has one', () => {
     expect(find('restart api')[0]?.keys).toEqual(['R'])
     expect(find('settings').find(({ label }) => label === 'Settings')?.keys).toEqual(['Ctrl', ','])
   })

@@ -10,8 +10,13 @@ export interface Searchable {
 export interface SearchMatch<T> {
   readonly item: T
   /**
-   * Lower is better. 0: exact name, 1: name prefix, 2: prefixes of words in the name, 3: substring, 4: keyword,
-   * 5: match with a typo.
+   * How closely the item matches the query. Lower is better.
+   * - 0: The name equals the query.
+   * - 1: The name starts with the query.
+   * - 2: Each query word is the start of a word in the name.
+   * - 3: The name contains each query word.
+   * - 4: At least one query word is found only in the keywords.
+   * - 5: The name matches except for a typo.
    */
   readonly distance: number
 }
@@ -74,8 +79,8 @@ function startsSegment(name: string, word: string): boolean {
 }
 
 /**
- * Allows one extra, missing or wrong letter, or two swapped letters. If `word` has three letters, only a
- * missing letter is allowed.
+ * Returns true if `word` could be a typo of `candidate`: one extra, missing or wrong letter, or two swapped
+ * letters. If `word` has only three letters, the typo must be a missing letter.
  * Words with digits never match, because `node7` is not a typo of `node8`.
  */
 export function isMistyped(word: string, candidate: string): boolean {

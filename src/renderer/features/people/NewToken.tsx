@@ -1,4 +1,5 @@
-// A form that creates an access token for a person or a script. The new token is shown once, in place of the form.
+// A form that creates an access token for a person or a script. After it is submitted, the form is replaced by
+// the new token, which is shown only once.
 import { Button, MultiSelect, SegmentedControl, Select, TagsInput, TextInput } from '@mantine/core'
 import { useMutation, useQueries, useQueryClient } from '@tanstack/react-query'
 import { role, type Role } from '../../../shared/access/access.ts'
@@ -104,7 +105,7 @@ export function NewToken({ onClose }: { readonly onClose: () => void }) {
           description={
             selectedRole === 'admin'
               ? 'Admins have access to all stacks.'
-              : 'Leave empty to allow all stacks and the nodes. You can enter stacks that are not deployed yet.'
+              : 'Leave empty to allow access to all stacks and nodes. You can enter stacks that are not deployed yet.'
           }
           data={stackNames}
           {...form.field('stacks')}
@@ -131,7 +132,7 @@ export function NewToken({ onClose }: { readonly onClose: () => void }) {
           isPending={form.isPending}
         />
         <p className={classes.faint}>
-          The token is shown once, as a link that opens Swarmdeck and as text for scripts.
+          The token is shown only once. You can copy it as a sign-in link or as text for scripts.
         </p>
       </form>
     </Panel>
@@ -139,8 +140,8 @@ export function NewToken({ onClose }: { readonly onClose: () => void }) {
 }
 
 /**
- * Returns the stack names in the given clusters. An empty list means all clusters. Disconnected clusters are
- * skipped.
+ * Returns the names of the stacks in the given clusters, or in all clusters if `clusters` is empty.
+ * Disconnected clusters are skipped.
  */
 function useStackNames(clusters: readonly string[]): string[] {
   const client = useClient()

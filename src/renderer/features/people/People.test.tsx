@@ -59,7 +59,7 @@ it('clears the request error when the name is edited', async () => {
   expect(screen.queryByRole('alert')).toBeNull()
 })
 
-it('lists the rules that revoking a token disables', async () => {
+it('lists the automation rules that will be disabled when a token is revoked', async () => {
   const rules = [
     { id: 'r1', name: 'Nightly backup', connectionId: 'c1' },
     { id: 'r2', name: 'Update images', connectionId: 'c1' },

@@ -54,7 +54,8 @@ export function PeoplePanel({ onNew }: { readonly onNew: () => void }) {
           <p className={classes.foot}>
             {people.data.length === 1 && blocked === null && 'Give everyone a token of their own. '}
             Anyone with SSH or Docker access to a manager has root access to that manager, whatever their
-            role. So do operators, because they can start containers that mount a node’s disks.
+            role. Operators also have root access, because they can start containers that mount a node’s
+            disks.
           </p>
         </>
       )}
@@ -140,7 +141,7 @@ function PeopleTable({ people }: { readonly people: readonly Person[] }) {
 
 const UNUSED_AFTER_MS = 90 * 24 * 3_600_000
 
-/** For example `prod-eu, staging` or `shop, edge on prod-eu`. */
+/** Lists the clusters and stacks that a token can access, as in `prod-eu, staging` or `shop, edge on prod-eu`. */
 function AccessSummary({ clusters, stacks, role }: Pick<Person, 'clusters' | 'stacks' | 'role'>): string {
   const { list } = useConnections()
   const stackPrefix = stacks === null ? '' : `${stacks.join(', ')} on `

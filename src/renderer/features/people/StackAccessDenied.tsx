@@ -1,4 +1,4 @@
-// Replaces pages that a stack-scoped token cannot open.
+// Shown instead of a cluster-wide page if the user's access token is limited to certain stacks.
 import { Button } from '@mantine/core'
 import { Link } from 'react-router'
 import type { Connection } from '../../../shared/model/connection.ts'

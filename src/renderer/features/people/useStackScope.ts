@@ -12,7 +12,7 @@ import { useConnections } from '../../api/cluster.ts'
 export const useStackScope = (): readonly string[] | null =>
   useConnections().list?.[0]?.connection.stacks ?? null
 
-/** Returns the reason why this token cannot use cluster-wide controls, or null if the token can use them. */
+/** If the user's token is limited to certain stacks, returns the message for disabled cluster-wide controls. */
 export const useStacksBlock = (): string | null =>
   useStackScope() === null ? null : allStacksRequiredMessage
 
@@ -31,7 +31,7 @@ const allowedRoutes = [
 ]
 const deniedSubroutes = /^\/c\/[^/]+\/(?:services\/new$|storage\/(?:\+|%2B))/i
 
-/** Stack-scoped tokens can open only the cluster pages in `allowedRoutes`. */
+/** A token that is limited to certain stacks can open the pages in `allowedRoutes`, except `deniedSubroutes`. */
 export const canOpenPage = ({ stacks }: Pick<Connection, 'stacks'>, page: string): boolean =>
   stacks === undefined ||
   (!deniedSubroutes.test(page) &&

@@ -67,9 +67,9 @@ export function ConfigContent({ connectionId, config }: ConfigContentProps) {
 export interface ConfigView {
   readonly bytes: Uint8Array<ArrayBuffer>
   readonly isText: boolean
-  /** The text, or the first lines of a hex dump. */
+  /** The content to display, truncated if it is long. Binary content is formatted as a hex dump. */
   readonly shown: string
-  /** The number of bytes that are not shown. */
+  /** How much content was truncated: characters for text, or bytes for binary content. */
   readonly rest: number
 }
 

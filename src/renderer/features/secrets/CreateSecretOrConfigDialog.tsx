@@ -16,7 +16,7 @@ export interface CreateSecretOrConfigDialogProps {
   readonly connectionId: string
   readonly kind: ObjectKind
   readonly control: DialogControl
-  /** Prefills the name, for example when a stack needs an object that does not exist yet. */
+  /** Prefills the name, for example when a stack needs a secret or config that does not exist yet. */
   readonly name?: string | undefined
   readonly onCreated?: (() => void) | undefined
 }
@@ -42,7 +42,7 @@ export function CreateSecretOrConfigDialog(props: CreateSecretOrConfigDialogProp
     <DraftActionForm
       connectionId={connectionId}
       action={form.data}
-      masked={{ data: 'data' in parsed && parsed.keptAs }}
+      masked={{ data: 'data' in parsed && parsed.redacted }}
       onClose={control.close}
       onAccepted={() => {
         control.close()

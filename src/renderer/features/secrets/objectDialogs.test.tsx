@@ -46,8 +46,8 @@ const responses: FakeHandlers = {
   'actions.run': () => operation(),
 }
 
-describe('versions', () => {
-  it('warn if services use different versions, and offer to move them to one version', async () => {
+describe('the list of versions', () => {
+  it('warns if services use different versions, and offers to move them all to one version', async () => {
     const view = renderCluster(versions(secret('db_v2', 'web'), secret('db', 'api')), { answers: responses })
     expect(screen.getByText('Services use 2 different versions.')).toBeVisible()
     expect(await accessibilityFindings()).toEqual([])
@@ -68,7 +68,7 @@ describe('versions', () => {
     )
   })
 
-  it('offer only older versions if every service uses the newest', () => {
+  it('offers only older versions if every service uses the newest', () => {
     renderCluster(versions(secret('db_v2', 'web'), secret('db')), { answers: responses })
     expect(screen.queryByText(/different versions/)).toBeNull()
     expect(screen.getAllByRole('button').map((each) => each.getAttribute('aria-label'))).toEqual([

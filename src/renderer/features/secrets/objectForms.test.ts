@@ -23,11 +23,11 @@ const object = (name: string, overrides: Partial<SwarmObject> = {}): SwarmObject
 })
 
 describe('the value field', () => {
-  it('is masked for caching unless it contains nothing secret', () => {
+  it('is redacted before caching if it contains secret data', () => {
     const typed = parseValue('secret', { ...emptyValue, text: 'hush' })
-    expect(typed).toEqual({ data: { from: 'text', text: 'hush' }, keptAs: { from: 'hidden' } })
+    expect(typed).toEqual({ data: { from: 'text', text: 'hush' }, redacted: { from: 'hidden' } })
     const generated = parseValue('secret', { ...emptyValue, source: 'generated', length: 40 })
-    expect(generated).toMatchObject({ keptAs: { from: 'generated', length: 40 } })
+    expect(generated).toMatchObject({ redacted: { from: 'generated', length: 40 } })
   })
 
   it('trims a trailing line break only from a single-line value', () => {

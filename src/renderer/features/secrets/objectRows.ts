@@ -5,11 +5,14 @@ import { byVersion } from '../../../shared/swarm/objectVersion.ts'
 
 export interface ObjectRow {
   readonly object: SwarmObject
-  /** All versions, including this one, newest first. */
+  /** All versions of this secret or config, newest first. Includes `object` itself. */
   readonly versions: readonly SwarmObject[]
 }
 
-/** Creates one row per secret or config. Objects with the same kind and base name are grouped as versions. */
+/**
+ * Creates one row per secret or config. Names that differ only in their version suffix, such as `token` and
+ * `token_v2`, count as versions of the same secret or config.
+ */
 export function objectRows(objects: readonly SwarmObject[]): readonly ObjectRow[] {
   const versionGroups = new Map<string, SwarmObject[]>()
   for (const object of objects) {
@@ -36,7 +39,7 @@ export const servicesOf = ({ users }: SwarmObject): readonly string[] => [
   ...new Set(users.map(({ service }) => service)),
 ]
 
-/** For example, `0444`. */
+/** Formats file permissions in octal, such as `0444`. */
 export const formatFileMode = (mode: number | null): string =>
   mode === null ? '' : mode.toString(8).padStart(4, '0')
 

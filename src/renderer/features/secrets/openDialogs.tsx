@@ -76,7 +76,7 @@ function RotateDialog({ connectionId, object, versions, to, control }: RotateDia
     <DraftActionForm
       connectionId={connectionId}
       action={form.data}
-      masked={{ data: 'data' in parsed && parsed.keptAs }}
+      masked={{ data: 'data' in parsed && parsed.redacted }}
       onTitle={control.setTitle}
       onClose={control.close}
       confirm={`Rotate ${object.base}`}

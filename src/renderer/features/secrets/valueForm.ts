@@ -31,11 +31,11 @@ export const emptyValue: ValueForm = {
 export const SIZE_LIMIT_KIB: Readonly<Record<ObjectKind, number>> = { secret: 500, config: 1000 }
 
 export type ParsedValue =
-  | { readonly data: ObjectData; readonly keptAs: ObjectData; readonly driver?: string }
+  | { readonly data: ObjectData; readonly redacted: ObjectData; readonly driver?: string }
   /** `isEmpty` is true if the user has not entered anything yet. The form then hides the error. */
   | { readonly error: string; readonly isEmpty: boolean }
 
-/** Validates the value. The result's `keptAs` is a redacted copy of `data` that is safe to cache. */
+/** Validates the value. The result includes `redacted`, a copy of `data` without secrets that is safe to cache. */
 export function parseValue(kind: ObjectKind, form: ValueForm): ParsedValue {
   const checkSize = (bytes: number): ParsedValue | null =>
     bytes < SIZE_LIMIT_KIB[kind] * 1024
@@ -48,30 +48,30 @@ export function parseValue(kind: ObjectKind, form: ValueForm): ParsedValue {
     case 'text': {
       if (form.text === '') return { error: `Enter a value for the ${kind}.`, isEmpty: true }
       const sizeError = checkSize(new TextEncoder().encode(form.text).length)
-      return sizeError ?? { data: { from: 'text', text: form.text }, keptAs: { from: 'hidden' } }
+      return sizeError ?? { data: { from: 'text', text: form.text }, redacted: { from: 'hidden' } }
     }
     case 'file': {
       if (form.file === null) return { error: 'Choose a file.', isEmpty: true }
       if (form.file.bytes === 0) return { error: `${form.file.name} is empty.`, isEmpty: false }
       const sizeError = checkSize(form.file.bytes)
-      return sizeError ?? { data: { from: 'base64', text: form.file.base64 }, keptAs: { from: 'hidden' } }
+      return sizeError ?? { data: { from: 'base64', text: form.file.base64 }, redacted: { from: 'hidden' } }
     }
     case 'generated': {
       const length = Number(form.length)
       if (!Number.isInteger(length) || length < 8 || length > 1024)
         return { error: 'Enter a length from 8 to 1024 characters.', isEmpty: false }
       const data = { from: 'generated', length, alphabet: form.alphabet } as const
-      return { data, keptAs: data }
+      return { data, redacted: data }
     }
     case 'driver': {
       const driver = form.driver.trim()
       if (driver === '') return { error: 'Enter the plugin name.', isEmpty: true }
-      return { data: { from: 'hidden' }, keptAs: { from: 'hidden' }, driver }
+      return { data: { from: 'hidden' }, redacted: { from: 'hidden' }, driver }
     }
     case 'version': {
       if (form.version === '') return { error: 'Choose a version.', isEmpty: true }
       const data = { from: 'version', name: form.version } as const
-      return { data, keptAs: data }
+      return { data, redacted: data }
     }
     default:
       return assertNever(form.source)

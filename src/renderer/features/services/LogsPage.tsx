@@ -1,4 +1,4 @@
-// Merges the logs of several services in chronological order. The selection is stored in the URL.
+// Merges the logs of several services in chronological order. The selected services are stored in the URL.
 import { MultiSelect } from '@mantine/core'
 import { useMemo } from 'react'
 import { useSearchParams } from 'react-router'

@@ -1,4 +1,5 @@
-// Shows which placement rules each node satisfies. If a node violates only one rule, the cell for that rule is amber.
+// Shows which of a service's placement rules each node satisfies. If a node fails only one rule, the cell for
+// that rule is amber.
 import { IconCheck, IconX } from '@tabler/icons-react'
 import { Link } from 'react-router'
 import type { PlacementTable } from '../../../shared/swarm/placementTable.ts'

@@ -11,7 +11,7 @@ import { isDatabasePort } from '../../../shared/databases/databasePorts.ts'
 
 export interface PortLinksProps {
   readonly services: readonly Pick<Service, 'id' | 'name' | 'ports' | 'image' | 'labels'>[]
-  /** Returns a prefix for each port, for lists that cover several services. */
+  /** Returns the service label to show before each port. Used if the ports belong to several services. */
   readonly nameOf?: (service: Pick<Service, 'name'>) => string
 }
 
@@ -26,24 +26,24 @@ export function PortLinks({ services, nameOf }: PortLinksProps) {
     const running = (tasksByService.get(service.id) ?? []).filter(({ phase }) => phase === 'running')
     const runningNodeIds = new Set(running.flatMap(({ nodeId }) => nodeId ?? []))
     // The demo's addresses are fictional, so they get no links.
-    const at = (port: PublishedPort) =>
+    const getAddress = (port: PublishedPort) =>
       connection.demo || isDatabasePort(service, port.target)
         ? null
         : portAddress(port, nodes, runningNodeIds)
-    return service.ports.map((port) => ({ service, running, port, at: at(port) }))
+    return service.ports.map((port) => ({ service, running, port, link: getAddress(port) }))
   })
   return (
     <span>
-      {ports.slice(0, MAX_PORTS).map(({ service, running, port, at }, index) => (
+      {ports.slice(0, MAX_PORTS).map(({ service, running, port, link }, index) => (
         <Fragment key={`${service.id} ${port.published}/${port.protocol}/${port.target}`}>
           {index > 0 && ' · '}
           {nameOf !== undefined && `${nameOf(service)} `}
-          {at === null ? (
+          {link === null ? (
             `${describePort(port)}${isDatabasePort(service, port.target) ? ' (exposes the database)' : ''}`
           ) : (
             <>
-              <a href={at.url} target="_blank" rel="noreferrer" title={`Open ${at.url}`}>
-                {at.node}:{port.published}
+              <a href={link.url} target="_blank" rel="noreferrer" title={`Open ${link.url}`}>
+                {link.node}:{port.published}
               </a>{' '}
               to {port.target}/{port.protocol}, {port.mode}
               {canForwardPort && running.length > 0 && (

@@ -139,7 +139,10 @@ function hrefOf(connectionId: string, { open, name }: RemedyLink): string {
   return address.service(connectionId, name, open === 'logs' ? 'logs' : undefined)
 }
 
-/** Suggests fixing the cause, rolling back or stopping the service. Placement problems are handled separately. */
+/**
+ * Builds the suggested fixes for an unhealthy service: fix the cause, roll back, or scale to 0. Fixes for tasks
+ * that cannot be scheduled come from `placementTable` instead.
+ */
 function remediesFor(
   service: Service,
   tasks: readonly Task[] | null,

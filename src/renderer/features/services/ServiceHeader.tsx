@@ -51,7 +51,7 @@ export function ServiceHeader({ service, connectionId }: ServiceHeaderProps) {
   const handleKey = useServiceKeys()
   usePageKeys(['l', 's', 't', 'r', 'e'], (key) => handleKey(key, service))
   const { status, word } = serviceStatus(service)
-  // When the current status began, if known.
+  // The time at which the crash loop or the update started, if known.
   const since = service.crashLoop?.since ?? (status === 'busy' ? service.update.startedAt : null)
   return (
     <DetailHeader

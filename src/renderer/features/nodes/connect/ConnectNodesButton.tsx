@@ -9,9 +9,9 @@ import { useGlobalRoleBlock } from '../../actions/useBlocked.ts'
 export interface ConnectNodesButtonProps extends Pick<ButtonProps, 'size'> {
   readonly connectionId: string
   readonly children?: ReactNode
-  /** Hides only the button, so that the dialog stays open after the last node connects. */
+  /** Hides the button without unmounting the component, so an open dialog stays open after the last node connects. */
   readonly hidden?: boolean
-  /** Lets the caller reload data that may now be available. */
+  /** Called when the dialog closes, so that the caller can load data from the newly connected nodes. */
   readonly onClosed?: () => void
 }
 
@@ -40,7 +40,10 @@ export function ConnectNodesButton({
   )
 }
 
-/** A button shown if any ready node has no metrics, usually because its host key or credentials are missing. */
+/**
+ * Offers to connect the nodes that are ready in the swarm but provide no metrics. Usually, Swarmdeck lacks
+ * their SSH host keys or credentials.
+ */
 export function ConnectMissingNodesButton({
   connectionId,
   size,

@@ -56,7 +56,7 @@ const row = (name: string) => {
 }
 const connect = () => userEvent.click(screen.getByRole('button', { name: /^Connect/ }))
 
-it('submits host keys and a shared login for the rejected nodes together', async () => {
+it('submits the host keys and shared credentials for all unconnected nodes at once', async () => {
   const refused = new AppError('ssh.authFailed', 'root was refused.')
   const view = renderDialog(
     [
@@ -76,7 +76,7 @@ it('submits host keys and a shared login for the rejected nodes together', async
   expect(row('node2').getByText('Host key not confirmed')).toBeVisible()
   expect(row('node3').getByText('Login refused')).toBeVisible()
   expect(await accessibilityFindings()).toEqual([])
-  // node2 is skipped until its key is verified. The empty field is flagged, and nothing is sent.
+  // node2 is skipped until its host key is verified. The user name is still empty, so nothing is sent.
   await connect()
   expect(await screen.findByText('Enter a user name.')).toBeVisible()
   expect(view.inputsOf('nodes.setLogin')).toEqual([])
@@ -100,7 +100,7 @@ it('submits host keys and a shared login for the rejected nodes together', async
   expect(await row('node4').findByText(/root was refused\./)).toBeVisible()
 })
 
-it('accepts a separate login and address for one node', async () => {
+it('accepts separate credentials and a custom address for one node', async () => {
   const view = renderDialog([link(1, null), link(2, 'ssh.unreachable')])
   expect(await screen.findByText(/^1 of 2 nodes not connected/)).toBeVisible()
   await userEvent.click(row('node2').getByRole('combobox', { name: 'Login for node2' }))

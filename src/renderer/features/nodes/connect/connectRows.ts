@@ -1,4 +1,4 @@
-// Builds the rows of the Connect nodes dialog and reads their credential forms.
+// Builds the rows of the "Connect nodes" dialog and validates the credentials that the user enters there.
 import type { AppErrorData, ErrorCode } from '../../../../shared/errors.ts'
 import type { Connection, SshHop } from '../../../../shared/model/connection.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
@@ -10,9 +10,10 @@ import { needsUserInput, hostKeyOf, type HostKeyDetails } from '../../connection
 import { linkStatus } from '../nodeLinkFormat.ts'
 
 /**
- * `connection`: Use the cluster's credentials.
- * `shared`: Use credentials that are entered once for several nodes.
- * `own`: Use credentials that are entered for this node only.
+ * Which SSH credentials to use for a node:
+ * - `connection`: the credentials of the cluster connection
+ * - `shared`: credentials that the user enters once for several nodes
+ * - `own`: credentials that the user enters for this node only
  */
 export type LoginChoice = 'connection' | 'shared' | 'own'
 
@@ -20,10 +21,10 @@ export interface ConnectRow {
   readonly link: NodeLink
   readonly address: string
   readonly status: LabeledStatus
-  /** The current step or the error. Null once connected. */
+  /** The progress of the connection test, or its error message. Null once the node is connected. */
   readonly detail: string | null
   readonly error: AppErrorData | null
-  /** An unknown host key that the user must verify first. */
+  /** Set if the node's SSH host key is unknown. The user must verify the key before Swarmdeck connects. */
   readonly key: HostKeyDetails | null
   readonly login: LoginChoice
 }
@@ -44,7 +45,7 @@ export const isReady = ({ state }: NodeLink): boolean => state.state === 'ready'
 export const isInProgress = ({ state }: NodeLink): boolean =>
   state.state === 'testing' || state.state === 'asking'
 
-/** @param loginError why the last submitted credentials were not saved */
+/** @param loginError the error from the last attempt to connect with credentials that the user entered */
 export function toConnectRow(
   link: NodeLink,
   node: SwarmNode | undefined,
@@ -95,15 +96,15 @@ function suggestLogin(error: AppErrorData | null, address: string): LoginChoice 
 }
 
 /**
- * Returns the initial form values for a node that rejected the cluster's credentials. It keeps the SSH
- * user and selects password authentication.
+ * Returns the initial form values for a node that rejected the cluster's credentials: the same SSH user, but
+ * with password authentication.
  */
 export function defaultLogin(connection: Connection | null): HopForm {
   const { endpoint } = connection ?? {}
   return { ...emptyHop(), auth: 'password', user: endpoint?.kind === 'ssh' ? endpoint.user : '' }
 }
 
-/** Uses the node's saved SSH settings, or else the defaults with the node's address. */
+/** Returns the node's saved SSH settings. If there are none, returns `defaults` with the node's address. */
 export function nodeLogin({ link: { own }, address }: ConnectRow, defaults: HopForm): HopForm {
   const savedForm = own === null ? null : formOf({ name: '', readOnly: false, endpoint: own })
   return savedForm?.kind === 'ssh' ? savedForm.target : { ...defaults, host: address }

@@ -23,7 +23,7 @@ import {
   type LoginChoice,
 } from './connectRows.ts'
 
-/** Errors in the credentials that all nodes share are stored under this key in `errors`. */
+/** Validation errors are stored by node ID. The form for shared credentials has no node, so it uses this key. */
 export const sharedPath = 'shared'
 
 export interface ConnectNodes {
@@ -37,7 +37,7 @@ export interface ConnectNodes {
   readonly setShared: (hop: HopForm) => void
   readonly getNodeLogin: (row: ConnectRow) => HopForm
   readonly setNodeLogin: (nodeId: string, hop: HopForm) => void
-  /** Keyed by `sharedPath` or node id. */
+  /** Validation errors by node ID. Errors in the shared credentials are under `SHARED_FORM_KEY`. */
   readonly errors: Readonly<Record<string, FieldErrors>>
   readonly busy: boolean
   /** The nodes that `submit` would try to connect. */
@@ -64,7 +64,8 @@ export function useConnectNodes(connectionId: string): ConnectNodes {
   if (unlisted.length > 0)
     setListedNodeIds(new Set([...listedNodeIds, ...unlisted.map(({ nodeId }) => nodeId)]))
 
-  // Run one connection test for each node that is untested or needs input. Never retry rejected credentials.
+  // Automatically test each node once if it is untested or needs input, such as a one-time code. Nodes that
+  // rejected their credentials are not retried.
   const testedIds = useRef(new Set<string>())
   useEffect(() => {
     for (const { nodeId, state } of links?.values() ?? []) {

@@ -5,16 +5,16 @@ import { memo, useState, type KeyboardEvent, type MouseEvent } from 'react'
 import classes from './ConnectivityGrid.module.css'
 import typography from '../../../ui/typography.module.css'
 
-/** `waiting` means not tested. */
+/** `waiting` means that the connection has not been tested yet. */
 export type CellState = 'open' | 'blocked' | 'busy' | 'waiting' | 'unknown'
 
 export interface PairCell {
   readonly from: string
   readonly to: string
   readonly state: CellState
-  /** One square per port, in the order of the legend. */
+  /** The state of each tested port, in the same order as the legend. Each port is drawn as a small square. */
   readonly squares: readonly CellState[]
-  /** Shown below the squares, for example `0.4 ms`. */
+  /** The cell's caption, such as the latency `0.4 ms`. */
   readonly text: string
   /** Accessible description of the cell. */
   readonly label: string
@@ -24,9 +24,9 @@ export interface ConnectivityGridProps {
   readonly label: string
   readonly ids: readonly string[]
   readonly names: ReadonlyMap<string, string>
-  /** Muted text after a column's name, for example `.11`. */
+  /** Extra text for each node's column header, such as the last part of its IP address. */
   readonly notes?: ReadonlyMap<string, string>
-  /** Keyed by `from>to`. */
+  /** The key is the source node ID and the target node ID, joined with `>`. */
   readonly cells: ReadonlyMap<string, PairCell>
   readonly selected: string | null
   readonly onSelect: (pair: string) => void
@@ -203,7 +203,7 @@ export function Square({ state }: { readonly state: CellState }) {
   return <span className={classes.square} data-state={state} aria-hidden="true" />
 }
 
-/** Row and column offset for each key. */
+/** How each arrow key moves the focus, as `[rows, columns]`. */
 const arrows: Readonly<Record<string, readonly [number, number]>> = {
   ArrowLeft: [0, -1],
   ArrowRight: [0, 1],
@@ -211,7 +211,10 @@ const arrows: Readonly<Record<string, readonly [number, number]>> = {
   ArrowDown: [1, 0],
 }
 
-/** Finds the next cell in a direction, skipping the diagonal. Returns null at the edge of the grid. */
+/**
+ * Finds the next cell in a direction, or returns null at the edge of the grid. Cells on the diagonal are
+ * skipped, because a node is not tested against itself.
+ */
 function findNeighbor(
   ids: readonly string[],
   pair: string,

@@ -62,7 +62,7 @@ const renderPage = (state: Partial<NetworkState>) => {
 }
 const press = (name: string | RegExp) => userEvent.click(screen.getByRole('button', { name }))
 
-it('shows the broken direction and its rule, and opens the port permanently on request', async () => {
+it('shows a blocked connection and its firewall rule, and can open the port permanently', async () => {
   const { inputsOf } = renderPage({ latest: { ...test, ways: { data: '-ooo-xoo-' }, broken: [route] } })
   expect(
     await screen.findByRole('heading', { level: 2, name: /^1 of 6 directions is broken/ }),

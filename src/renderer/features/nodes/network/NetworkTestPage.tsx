@@ -1,4 +1,4 @@
-// Shows the connectivity matrix, the causes and effects of failures, and the test history.
+// Shows which nodes can reach each other, why connections fail, which services are affected, and earlier tests.
 import { Button, Select } from '@mantine/core'
 import { IconRefresh } from '@tabler/icons-react'
 import { useCallback, useMemo, useState } from 'react'
@@ -155,7 +155,7 @@ function Result({ state, test }: ResultProps) {
   const cells = useMemo(() => cellsOf(test), [test])
   const ids = useMemo(() => shownNodes(test), [test])
   const firstBrokenPair = test.broken[0] === undefined ? null : pairOf(test.broken[0])
-  // Null means that the user cleared the selection.
+  // Undefined until the user clicks a cell. Null if the user cleared the selection.
   const [chosen, setChosen] = useState<string | null>()
   const selected = chosen === undefined ? firstBrokenPair : chosen
   const cell = selected === null ? undefined : cells.get(selected)

@@ -59,7 +59,7 @@ export function NodePairDetails({ cell, test, names }: NodePairDetailsProps) {
   )
 }
 
-/** `4789/udp` → `UDP 4789` */
+/** Converts `4789/udp` to `UDP 4789`. */
 const formatPort = (label: string): string => {
   const [port = '', proto = ''] = label.split('/')
   return `${proto.toUpperCase()} ${port}`

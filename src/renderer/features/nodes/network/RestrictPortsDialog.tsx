@@ -23,7 +23,7 @@ export function RestrictPortsDialog({ action, ...props }: RestrictPortsDialogPro
     <DraftActionForm {...props} action={form.data} confirm="Restrict ports">
       <TextInput
         label="Also allow"
-        description="Optional. Addresses or subnets of servers that you join manually."
+        description="Optional. Addresses or subnets of servers that you plan to add to the swarm manually."
         placeholder="10.0.0.7, 10.0.1.0/24"
         {...form.text('allow')}
         {...monoText}

@@ -31,7 +31,7 @@ const testOf = (overrides: Partial<NetworkTest> = {}): NetworkTest => ({
 })
 
 describe('a network test', () => {
-  it('shows 30 nodes of a large swarm, including those with broken routes', () => {
+  it('shows only 30 nodes of a large swarm, including the nodes that failed the test', () => {
     const nodes = Array.from({ length: 500 }, (_, index) => ({ ...testOf().nodes[0]!, id: `n${index}` }))
     const test = testOf({ nodes, broken: [broken('n400', 'n300')] })
     expect(shownNodes(test).slice(-3)).toEqual(['n27', 'n300', 'n400'])
@@ -39,7 +39,7 @@ describe('a network test', () => {
     expect(cellsOf(test).get('n400>n300')?.state).toBe('blocked')
   })
 
-  it('summarizes open and broken directions', () => {
+  it('summarizes how many node-to-node connections work and how many are blocked', () => {
     expect(summarizeTest(testOf()).lead).toBe('All 6 directions are open.')
     const one = summarizeTest(testOf({ broken: [broken('a', 'b')] }))
     expect([one.lead, one.broken.length, one.rest]).toEqual([

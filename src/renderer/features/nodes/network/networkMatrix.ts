@@ -1,4 +1,4 @@
-// Converts a network test into matrix cells and a one-sentence summary.
+// Converts the result of a network test into cells for the connectivity grid and a one-sentence summary.
 import type { ReachPort } from '../../../../shared/model/machineCheck.ts'
 import {
   countDirections,
@@ -10,7 +10,7 @@ import {
 import { formatCount, formatList } from '../../../ui/format.ts'
 import type { CellState, PairCell } from './ConnectivityGrid.tsx'
 
-/** The tested ports, in the order in which each matrix cell displays them. */
+/** The tested ports, in the order in which they appear in each grid cell. */
 export const ports: readonly {
   readonly port: ReachPort
   readonly label: string
@@ -29,7 +29,7 @@ export interface PortState {
   readonly state: CellState
 }
 
-/** Omits ports that were not tested. */
+/** Returns the state of each tested port from one node to another. `row` and `column` index `test.nodes`. */
 export function portsBetween(test: NetworkTest, row: number, column: number): PortState[] {
   return ports.flatMap(({ port }) => {
     const state = getRouteState(test, port, row, column)
@@ -96,14 +96,17 @@ function textOf(state: CellState, blocked: readonly BrokenRoute[], latency: numb
 
 export interface TestSummary {
   readonly lead: string
-  /** The first few routes that failed the test. */
+  /** The first few node-to-node connections that failed the test. */
   readonly broken: readonly BrokenRoute[]
   readonly rest: string
 }
 
 const MAX_NAMED_ROUTES = 2
 
-/** For example `1 of 20 directions is broken: node5 to node3 loses all overlay traffic.` */
+/**
+ * Builds a summary such as `1 of 20 directions is broken: node5 to node3 loses all overlay traffic.` Each pair
+ * of nodes counts as two directions.
+ */
 export function summarizeTest(test: NetworkTest): TestSummary {
   const { tried: tested, broken: count } = countDirections(test)
   if (tested === 0) return { lead: 'No connection between nodes could be tested.', broken: [], rest: '' }
