@@ -7,9 +7,9 @@ import { createApp, type App } from '../main/app.ts'
 import type { AppDeps, SecretStore } from '../main/core/deps.ts'
 
 export interface TestApp extends App {
-  /** The app's data is in the `data` subfolder. */
+  /** The home folder. The app stores its data in the `data` subfolder. */
   readonly home: string
-  /** The handler context of a REST caller. */
+  /** A context for calling handlers directly, as if the call came from the REST API. */
   readonly context: HandlerContext
   /** One JSON string per log entry. */
   readonly logged: readonly string[]

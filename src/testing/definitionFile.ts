@@ -1,4 +1,5 @@
-// Decodes the files of a cluster definition without Swarmdeck's own reader, like `age -d | zstd -d`.
+// Decrypts and decompresses the files of a cluster definition, like `age -d | zstd -d`. This lets tests check
+// the files without relying on Swarmdeck's own reader.
 import { readFileSync } from 'node:fs'
 import { zstdDecompressSync } from 'node:zlib'
 import { Decrypter } from 'age-encryption'

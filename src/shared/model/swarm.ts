@@ -13,15 +13,15 @@ export const externalCa = z.object({
     .default(''),
 })
 
-/** The editable swarm settings. Durations are in seconds, and one tick is one second. */
+/** The swarm settings that the user can edit. */
 export const swarmSettings = z.object({
-  /** Stopped tasks kept for each slot (TaskHistoryRetentionLimit); -1 keeps all. */
+  /** How many stopped tasks Docker keeps per replica (TaskHistoryRetentionLimit). -1 keeps all of them. */
   taskHistory: z
     .number('Enter a number.')
     .int('Enter a whole number.')
     .min(-1, 'Enter 0 or more, or -1 to keep all.')
     .max(1000, 'Enter at most 1000.'),
-  /** How often agents report (Dispatcher.HeartbeatPeriod). */
+  /** How often each node reports to the managers (Dispatcher.HeartbeatPeriod). */
   heartbeatSeconds: z
     .number('Enter a number.')
     .min(0.1, 'Enter at least 0.1 s.')
@@ -32,7 +32,7 @@ export const swarmSettings = z.object({
     .int('Enter a whole number.')
     .min(1, 'Enter at least 1.')
     .max(1_000_000_000, 'Enter at most 1,000,000,000.'),
-  /** Snapshots kept besides the newest (Raft.KeepOldSnapshots). */
+  /** How many older Raft snapshots are kept in addition to the newest (Raft.KeepOldSnapshots). */
   keepOldSnapshots: z
     .number('Enter a number.')
     .int('Enter a whole number.')
@@ -47,7 +47,10 @@ export const swarmSettings = z.object({
 })
 export type SwarmSettings = z.infer<typeof swarmSettings>
 
-/** The settings as Docker reports them. Ranges are not validated, because the Docker CLI allows values that Swarmdeck does not. */
+/**
+ * The settings as Docker reports them. Ranges are not validated, because the Docker CLI allows values that
+ * Swarmdeck does not.
+ */
 export const liveSwarmSettings = z.object({
   taskHistory: z.number(),
   heartbeatSeconds: z.number(),
@@ -61,24 +64,25 @@ export const joinRole = z.enum(['worker', 'manager'])
 export type JoinRole = z.infer<typeof joinRole>
 
 /**
- * A restored manager whose Raft state still has the address of the original host. Both addresses are `host:port`.
+ * Describes a manager that was restored from a backup onto a new host, but is still listed in the Raft state
+ * with the address of the original host. Both addresses have the form `host:port`.
  */
 export const oldAddress = z.object({
   nodeId: z.string(),
   name: z.string(),
-  /** The stale address that joining nodes receive. */
+  /** The outdated address, which the swarm still gives to nodes that join. */
   told: z.string(),
   /** The manager's actual address. */
   now: z.string(),
 })
 export type OldAddress = z.infer<typeof oldAddress>
 
-/** The connected manager advertises an address that its host no longer has, so other nodes cannot reach it. */
+/** Describes a manager that other nodes cannot reach, because its host no longer has the advertised address. */
 export const lostAddress = z.object({
   name: z.string(),
-  /** Neither `old` nor `now` includes a port. */
+  /** The address that the manager advertises, without a port. */
   old: z.string(),
-  /** The host's most likely current address. */
+  /** The best guess at the host's current address, without a port. */
   now: z.string(),
   /** The commands that update the address. */
   commands: z.array(z.string()),
@@ -90,11 +94,11 @@ export const swarmDetails = z.object({
   createdAt: z.string(),
   updatedAt: z.string(),
   settings: liveSwarmSettings,
-  /** One tick is one second. Ticks are set when the swarm is created. */
+  /** Raft timings are counted in ticks of one second. They are set when the swarm is created. */
   electionTicks: z.number().int(),
   heartbeatTicks: z.number().int(),
   autolock: z.boolean(),
-  /** Whether Swarmdeck keeps this swarm's unlock key. */
+  /** Whether Swarmdeck has stored this swarm's unlock key. */
   unlockKeyKept: z.boolean(),
   defaultAddressPool: z.array(z.string()),
   subnetSize: z.number().int(),
@@ -103,9 +107,9 @@ export const swarmDetails = z.object({
   maskedTokens: z.object({ worker: z.string(), manager: z.string() }),
   /** The manager address for `docker swarm join`, as `host:2377`. */
   joinAddress: z.string(),
-  /** Set if the connected manager has a stale address. */
+  /** Set if the Raft state has an outdated address for the manager that Swarmdeck is connected to. */
   oldAddress: oldAddress.nullable(),
-  /** Omitted if the manager's host could not be checked. */
+  /** Set if the manager's host no longer has the advertised address. Omitted if the check was not possible. */
   goneAddress: lostAddress.nullish(),
   ca: z.object({
     /** Null if the certificate cannot be parsed. */
@@ -133,7 +137,10 @@ export const nodeCertificate = z.object({
   hostname: z.string(),
   from: z.iso.datetime().nullable(),
   until: z.iso.datetime().nullable(),
-  /** Whether the current root CA signed the certificate, according to the node's TLSInfo. False only during a CA rotation. */
+  /**
+   * Whether the current root CA signed the certificate, according to the node's TLSInfo. False only during a
+   * CA rotation.
+   */
   currentRoot: z.boolean(),
   /** Why the certificate could not be read. */
   error: appErrorData.nullable(),
@@ -148,7 +155,7 @@ export const backup = z.object({
   node: z.string(),
   nodeAddress: z.string(),
   engineVersion: z.string(),
-  /** With autolock, a restore needs the unlock key from the time of the backup. */
+  /** If autolock was on, restoring requires the unlock key that was valid when the backup was made. */
   autolock: z.boolean(),
   at: z.iso.datetime(),
   bytes: z.number().int(),
@@ -161,7 +168,7 @@ export type Backup = z.infer<typeof backup>
 
 /** A manager's state, as far as it can be determined while the swarm has no leader. */
 export const managerDiagnosis = z.object({
-  /** Empty if only its address is known. */
+  /** Empty if the manager is known only by its address. */
   nodeId: z.string(),
   name: z.string(),
   address: z.string(),
@@ -189,7 +196,7 @@ export const managerDiagnosis = z.object({
     'loginRefused',
     'unknown',
   ]),
-  /** A one-clause explanation of the state. */
+  /** A short phrase that explains the state to the user. */
   detail: z.string(),
   error: appErrorData.nullable(),
 })
@@ -210,7 +217,7 @@ export const recovery = z.object({
       kind: z.enum(['reach', 'start', 'unlock', 'restore', 'force', 'rejoin', 'done']),
       title: z.string(),
       detail: z.string(),
-      /** An index into `managers`. Null if the step applies to the whole swarm. */
+      /** The manager that this step applies to, as an index into `managers`. Null for the whole swarm. */
       manager: z.number().int().nullable(),
       commands: z.array(z.string()),
     }),

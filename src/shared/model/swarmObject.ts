@@ -11,17 +11,17 @@ export const objectUser = z.object({
   stack: z.string().nullable(),
   /** The file path from the service spec. Relative paths are under /run/secrets, or under / for configs. */
   target: z.string(),
-  /** Empty for a credential spec, which Docker reads instead of mounting it as a file. */
+  /** The file's owner. Empty if the config is a Windows credential spec, which is not mounted as a file. */
   uid: z.string(),
   gid: z.string(),
-  /** For example, 0o444. Null for a credential spec. */
+  /** File permissions, such as 0o444. Null if the config is a Windows credential spec. */
   mode: z.number().int().nullable(),
   /** True if the service's last update is paused, so some tasks may still have the previous spec. */
   paused: z.boolean(),
 })
 export type ObjectUser = z.infer<typeof objectUser>
 
-/** Resolves the target to an absolute path. */
+/** Returns the absolute path at which a secret or config is mounted in the container. */
 export function pathInContainer(
   kind: ObjectKind,
   { target, mode }: Pick<ObjectUser, 'target' | 'mode'>,
@@ -34,7 +34,7 @@ export const swarmObject = z.object({
   kind: objectKind,
   id: z.string(),
   name: z.string(),
-  /** The name without its version. */
+  /** The name without its version suffix. */
   base: z.string(),
   version: z.number().int(),
   labels: z.record(z.string(), z.string()),

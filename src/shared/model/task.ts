@@ -38,12 +38,15 @@ export const task = z.object({
   phase: taskPhase,
   /** Status.Message, such as `started`. */
   message: z.string(),
-  /** Status.Err, with share passwords removed from mount errors. */
+  /** Docker's Status.Err. Mount errors can contain the password of a network share, which is removed. */
   error: z.string().nullable(),
   exitCode: z.number().int().nullable(),
   containerId: z.string().nullable(),
   image: z.string(),
-  /** The number of known unplanned exits in the same slot (or on the same node) before this task. */
+  /**
+   * How many earlier tasks in the same slot are known to have exited unexpectedly. Global services have no
+   * slots, so their tasks are counted per node.
+   */
   restarts: z.number().int(),
   /** When the current state began (Status.Timestamp). */
   since: z.string(),

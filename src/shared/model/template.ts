@@ -1,4 +1,4 @@
-// Stack templates as shown on the Templates page, and the user's answers.
+// Stack templates as shown on the Templates page, and the values that the user enters to deploy a template.
 import { z } from 'zod'
 import { domainName } from './proxy.ts'
 
@@ -7,7 +7,6 @@ export const templateField = z.object({
   /** The name of the variable or secret that receives the value. */
   name: z.string(),
   label: z.string(),
-  /** May be empty. */
   description: z.string().default(''),
   of: z.enum(['text', 'password', 'port', 'domain', 'choice']).default('text'),
   /** The default value. Passwords have none, because they are generated. */
@@ -25,7 +24,7 @@ export const firstVisit = z.object({
    * - `defaultLogin`: the app has a publicly known password.
    * - `open`: anyone can use the app or register.
    * - `none`: the app publishes nothing.
-   * - `unknown`: the template comes from a catalog.
+   * - `unknown`: the template comes from an external catalog, so Swarmdeck has not checked it.
    */
   access: z.enum(['login', 'firstVisitor', 'defaultLogin', 'open', 'none', 'unknown']),
   note: z.string().min(1),
@@ -56,11 +55,11 @@ export const templateEntry = z.object({
   memory: z.string(),
   storage: z.string(),
   /**
-   * The template's web UI, and the port to suggest if there is no domain. Null if there is no web UI or the stack
-   * files already expose it.
+   * How to expose the app's web UI. `port` is suggested as the published port if the user enters no domain.
+   * Null if the app has no web UI, or if the stack files already expose the UI.
    */
   site: z.object({ port: z.number().int(), domain: z.enum(['needed', 'optional']) }).nullable(),
-  /** The nodes that can hold the stack's data. Null if it has no data. */
+  /** Which kind of node may store the stack's data. Null if the stack stores no data. */
   place: z.enum(['any', 'manager']).nullable(),
   fields: z.array(templateField),
   firstVisit,
@@ -75,7 +74,7 @@ export const templateAnswers = z.object({
   /** The hostname of the node that will store the stack's data. Empty if the stack has no data. */
   node: z.string().max(255),
   domain: domainName,
-  /** Published on every node. Null if the stack is reachable only through its domain. */
+  /** The port to publish on every node. Null if the stack is reachable only through its domain. */
   port: z.number().int().min(1).max(65_535).nullable(),
   /** Keyed by field name. */
   values: z.record(z.string(), z.string().max(10_000)),

@@ -9,9 +9,9 @@ export const terminalSize = z.object({
 export type TerminalSize = z.infer<typeof terminalSize>
 
 export const terminalTarget = z.discriminatedUnion('kind', [
-  /** In the task's container. */
+  /** A shell in the task's container. */
   z.object({ kind: z.literal('task'), id: z.string().min(1) }),
-  /** On the node itself, as the user that Swarmdeck connects with. */
+  /** A shell on the node itself, running as the user that Swarmdeck logs in with. */
   z.object({ kind: z.literal('node'), id: z.string().min(1) }),
 ])
 export type TerminalTarget = z.infer<typeof terminalTarget>
@@ -31,7 +31,7 @@ export const terminal = z.object({
   id: z.string(),
   connectionId: z.string(),
   target: terminalTarget,
-  /** `shop_api.3`, or the node's host name. */
+  /** The task's name, such as `shop_api.3`, or the node's host name. */
   name: z.string(),
   nodeId: z.string(),
   /** The host name of the node that runs the shell. */

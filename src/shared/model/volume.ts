@@ -1,4 +1,5 @@
-// Each Docker volume is local to one node. Services refer to volumes by name, so they are grouped by name.
+// Each Docker volume is local to one node, but services refer to volumes only by name. Volumes that have the
+// same name on different nodes are therefore grouped together.
 import { z } from 'zod'
 import { appErrorData } from '../errors.ts'
 import { mountedShare } from './share.ts'
@@ -6,12 +7,12 @@ import { mountedShare } from './share.ts'
 /** A container that mounts the volume. */
 export const volumeUser = z.object({
   container: z.string(),
-  /** Without the leading slash. */
+  /** The container's name, without Docker's leading slash. */
   name: z.string(),
   /** Null for a standalone container. */
   service: z.string().nullable(),
   running: z.boolean(),
-  /** The path in the container. Only for anonymous volumes. */
+  /** The mount path in the container. Set only for anonymous volumes. */
   target: z.string().optional(),
 })
 
@@ -25,7 +26,7 @@ export const nodeVolume = z.object({
   labels: z.record(z.string(), z.string()),
   mountpoint: z.string(),
   createdAt: z.string().nullable(),
-  /** Null unless sizes were requested and the node reported one. */
+  /** Null if the caller did not request sizes, or if the node did not report the size. */
   sizeBytes: z.number().nullable(),
   users: z.array(volumeUser),
 })
@@ -38,7 +39,7 @@ export const volumeService = z.object({
   stack: z.string().nullable(),
   target: z.string(),
   readOnly: z.boolean(),
-  /** The options that tasks use to create the volume if it is missing, without passwords. */
+  /** The driver options that Docker uses if it has to create the volume. Passwords are removed. */
   options: z.record(z.string(), z.string()),
 })
 export type VolumeService = z.infer<typeof volumeService>
@@ -70,7 +71,7 @@ export const volume = z.object({
   /** Option keys whose values differ between a service's spec and the existing volume on a node. */
   drifted: z.array(z.string()),
   failures: z.array(volumeFailure),
-  /** The size and free space of a mounted share, as of its last check. */
+  /** If the volume is a network share, its size and free space at the last check. */
   space: mountedShare.pick({ totalBytes: true, freeBytes: true }).optional(),
   /** Why the volume's network share did not respond to the last check. */
   shareProblem: z.string().optional(),

@@ -6,14 +6,20 @@ export const webhookDelivery = z.object({
   server: z.enum(['GitHub', 'GitLab', 'Gitea']),
   /** The Git server's event name, such as `push`. Empty if the delivery was rejected. */
   event: z.string(),
-  /** `accepted`: the repository is checked for changes. `ignored`: nothing tracks this repository. */
+  /**
+   * `accepted` means that the delivery triggered a check for new commits. `ignored` means that no check was
+   * needed, for example because Swarmdeck does not track the repository.
+   */
   state: z.enum(['accepted', 'ignored', 'refused']),
   /** The outcome in one sentence. */
   result: z.string(),
 })
 export type WebhookDelivery = z.infer<typeof webhookDelivery>
 
-/** The browser host's public URL, with no trailing slash. If empty, the current page's address is used. */
+/**
+ * The public URL of the Swarmdeck server, without a trailing slash. If empty, the address of the page that is
+ * open in the browser is used.
+ */
 export const publicAddress = z
   .string()
   .trim()
@@ -22,14 +28,14 @@ export const publicAddress = z
   .transform((address) => address.replace(/\/+$/, ''))
 
 export const webhook = z.object({
-  /** False on the desktop, which listens on no port. */
+  /** False in the desktop app, which cannot receive webhooks because it does not listen on a port. */
   isServed: z.boolean(),
   /** True if the webhook is enabled, which is the case whenever it has a secret. */
   isOn: z.boolean(),
-  /** Whether the secret survives a restart. */
+  /** Whether the webhook's secret is saved, so that it survives a restart of Swarmdeck. */
   isSaved: z.boolean(),
   address: z.string(),
-  /** Appended to `address`, such as `/hooks/…`. */
+  /** The path to append to `address` to get the webhook's URL, such as `/hooks/…`. */
   path: z.string(),
   last: webhookDelivery.nullable(),
 })

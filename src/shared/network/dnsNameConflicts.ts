@@ -1,4 +1,5 @@
-// Finds DNS names that services from different stacks share on one network. Such a name can resolve to any of the services.
+// Finds DNS names that are used by services from different stacks on the same network. Such a name is
+// ambiguous: it can resolve to any of those services.
 
 export interface NamedService {
   readonly name: string

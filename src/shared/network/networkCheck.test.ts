@@ -42,7 +42,7 @@ describe('the subnets of a new network', () => {
     expect(problems({ subnet: '10.21.0.0/24', gateway: '10.21.0.1/24' })[0]).toContain('single address')
   })
 
-  it('never overlap across IP versions, and end at their last address', () => {
+  it('never overlap across IP versions, and contain no address beyond their range', () => {
     expect(overlap('0.0.0.0/0', '::/0')).toBe(false)
     expect(isWithin('10.0.0.255', '10.0.0.0/24')).toBe(true)
     expect(isWithin('10.0.1.0', '10.0.0.0/24')).toBe(false)

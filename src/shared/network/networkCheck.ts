@@ -52,8 +52,8 @@ export function validateSubnets(
 }
 
 /**
- * Checks whether a subnet contains a node's address. An overlay network with that subnet would capture the node's traffic.
- * @returns a message, or null if there is no conflict
+ * Returns a message if the subnet contains a node's address, or null otherwise. Containers on such a network
+ * could not reach the node, because their traffic to that address would stay inside the overlay network.
  */
 export function findNodeSubnetConflict(
   subnet: string,

@@ -9,8 +9,8 @@ export interface PortAddress {
 }
 
 /**
- * Uses the first ready node. For a host-mode port, that node must also run one of the service's tasks. Returns
- * null if there is no such node or the port is not TCP.
+ * Returns the port's URL on the first ready node. In host mode, that node must also run a task of the service.
+ * Returns null if there is no such node or the port is not TCP.
  * @param runsOn IDs of the nodes that run a task, if known
  */
 export function portAddress(

@@ -11,7 +11,7 @@ const CONVENTIONAL_ENTRY_POINTS = Object.entries({ web: 80, http: 80, websecure:
 const isSecureName = (name: string): boolean => /(?<!in)secure|https/i.test(name)
 
 /**
- * The port is null if none of the router's entry points is both known and published.
+ * Returns a null port if the router uses only entry points that are unknown or that Traefik does not publish.
  * @param label the router's `entrypoints` label
  */
 export function findRoutePort(

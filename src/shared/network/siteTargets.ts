@@ -3,7 +3,7 @@ import { readProxySettings } from '../apps/proxyService.ts'
 import type { Service } from '../model/service.ts'
 import { findRoutePort, type ProxyPorts } from './routePort.ts'
 
-/** Lists additional URLs to check. The value `false` turns off all checks of the service. */
+/** A service label that lists additional URLs to monitor. The value `false` turns off all its URL checks. */
 export const CHECK_LABEL = 'swarmdeck.check'
 const MAX_URL_LENGTH = 2000
 const MAX_RULE_LENGTH = 10_000
@@ -13,11 +13,11 @@ type Labeled = Pick<Service, 'name' | 'labels'>
 export interface SiteTarget {
   /** Safe to show: has no credentials and no query string. Empty if the URL is invalid. */
   readonly url: string
-  /** Sent with the request, but never shown, because it may contain a token. */
+  /** The query string. It is sent with the request but never shown, because it may contain a token. */
   readonly query: string
-  /** The name of the Traefik router. Null for a URL from the check label. */
+  /** The name of the Traefik router. Null if the URL comes only from the `swarmdeck.check` label. */
   readonly router: string | null
-  /** If true, `url` has the default port, which may be wrong. */
+  /** True if Traefik's published port could not be determined. `url` then assumes port 80 or 443. */
   readonly isPortUnknown?: boolean
 }
 
@@ -34,7 +34,8 @@ export function findSiteTargets(service: Labeled, proxy?: Labeled & ProxyPorts):
   for (const text of label.split(/,?\s+|,(?=\w+:\/\/)/)) {
     if (text === '' || text === 'true') continue
     const parsed = parseUrl(text)
-    // A load balancer may serve a route on another port than Traefik publishes, so the label overrides the route.
+    // A load balancer in front of Traefik may serve the site on a different port. A URL from the label can
+    // therefore replace the Traefik URL that has the same host and path.
     const route = routes.find(({ url }) => hostAndPath(url) === hostAndPath(parsed.url))
     const isOverride =
       route !== undefined &&
@@ -85,7 +86,7 @@ export function findRoutes({ name, labels }: Labeled, proxy?: Labeled & ProxyPor
       addRoute(address, router, findRoutePort(entryPoints, routerHasTls, proxy))
   }
   if (managed?.domain && !keys.some((key) => /^traefik\.(?:tcp\.|udp\.|.*\.rule$)/.test(key))) {
-    // The default rule gives a service without a rule a subdomain.
+    // The service has no rule of its own, so Traefik's default rule serves it at a subdomain named after it.
     const router = name.replaceAll(/[^a-z\d]+/gi, '-')
     addRoute(`${router}.${managed.domain}`, router, findRoutePort(undefined, true, proxy))
   }

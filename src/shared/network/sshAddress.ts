@@ -33,7 +33,7 @@ export interface ParsedAddress extends ParsedHop {
   readonly jump: readonly ParsedHop[]
 }
 
-/** The ssh options that take an argument. Irrelevant options are skipped along with their argument. */
+/** The ssh options that take an argument. The parser needs all of them to tell an argument from the host. */
 const optionsWithArgument = 'BbcDEeFIiJLlmOopQRSWw'
 
 /** Parses a target or an `ssh …` command. Returns an error message if the input is neither. */
@@ -69,8 +69,8 @@ export function parseTarget(input: string): ParsedHop | string {
 }
 
 /**
- * Follows ssh's rules: options can come before or after the host, the first value of an option wins, and the
- * next positional argument starts the remote command.
+ * Parses the arguments as ssh does. Options can come before or after the host. If an option is repeated, its
+ * first value wins. The first positional argument after the host starts the remote command, which is ignored.
  */
 function parseSshCommand(words: readonly string[]): ParsedAddress | string {
   let host: string | null = null

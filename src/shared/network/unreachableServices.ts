@@ -13,7 +13,10 @@ export interface UnreachableServices {
   readonly toNode: string
 }
 
-/** Considers only running services that share a network. Ignores traffic between replicas of one service, which is rare. */
+/**
+ * Considers only running services that share a network. Ignores traffic between replicas of the same service,
+ * because replicas rarely talk to each other.
+ */
 export function findUnreachableServices(
   routes: readonly Pick<BrokenRoute, 'from' | 'to' | 'port'>[],
   services: Iterable<Pick<Service, 'id' | 'name' | 'networks'>>,

@@ -21,7 +21,7 @@ export function createClient<C extends Contract>(contract: C, transport: RpcTran
   })
 }
 
-/** An untyped client, for wrappers that swap the underlying transport. */
+/** An untyped RPC client for one transport. The reconnecting client opens a channel for each connection. */
 export interface Channel {
   call(name: string, input: unknown, signal?: AbortSignal): Promise<unknown>
   listen(name: string, method: Stream, input: unknown, signal?: AbortSignal): AsyncIterable<unknown>

@@ -1,5 +1,6 @@
-// Routes a method name to its handler: validates the input, checks access, and strips the output to the
-// contract. All hosts (IPC, WebSocket, REST) go through here. This is the only place where calls are untyped.
+// Routes a call to its handler. It validates the input, checks access, and removes response fields that the
+// contract does not declare. IPC, WebSocket and REST calls all pass through this module, which is the only
+// place where calls are untyped.
 import { assertAccess } from '../access/access.ts'
 import type { Contract, Method, Stream } from '../contract/define.ts'
 import type { Client, Handlers, HandlerContext } from '../contract/index.ts'
@@ -17,7 +18,10 @@ export interface FoundMethod {
   readonly handler: UntypedHandler
 }
 
-/** Finds `domain.name`. Throws `rpc.unknownMethod`. Inherited names such as `constructor` are not methods. */
+/**
+ * Looks up a method by its full name, such as `services.list`. Throws `rpc.unknownMethod` if the contract has
+ * no such method. Inherited properties such as `constructor` never match.
+ */
 export function findMethod<C extends Contract>(
   contract: C,
   handlers: Handlers<C>,
@@ -71,7 +75,7 @@ export interface OpenStream {
   readonly strip: (item: unknown) => unknown
 }
 
-/** Throws `input.invalid` or the handler's error. */
+/** Throws `input.invalid` if the input does not match the schema. Errors from the handler are passed on. */
 export function openStream(found: FoundMethod, input: unknown, context: HandlerContext): OpenStream {
   if (found.method.kind !== 'stream') {
     throw new AppError('rpc.unknownMethod', `${found.name} is not a stream. Use call instead of listen.`)
@@ -111,8 +115,9 @@ const stackScopeError = (): AppError =>
   })
 
 /**
- * Checks that a stack-scoped token may access the requested objects. Returns null if there is nothing to check.
- * Errors: `access.denied` if the token lacks permission, `engine.notFound` if an object belongs to another stack.
+ * If the caller's token is limited to specific stacks, checks that it may access the requested objects.
+ * Returns null if there is nothing to check. Throws `access.denied` if the token lacks permission, or
+ * `engine.notFound` if an object belongs to another stack.
  */
 function checkStacks(
   { kind, rules }: Method,
@@ -165,7 +170,10 @@ function filterForCaller(
   return rules.stacks.show(visible, access.stacks, input)
 }
 
-/** Makes an error safe to show. Anything but an AppError is a bug, so its message is left out of the response. */
+/**
+ * Converts an error to an AppError that is safe to send to the client. Other error types indicate a bug, so
+ * their message is replaced with a generic message.
+ */
 export function asAppError(error: unknown, subject: string): AppError {
   if (error instanceof AppError) return error
   return new AppError('internal', `Swarmdeck failed unexpectedly in ${subject}.`, { cause: error })

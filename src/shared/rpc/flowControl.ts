@@ -1,12 +1,13 @@
-// Backpressure for streams. The reader grants one credit per item. The three delivery modes differ in how they
-// handle items while there is no credit.
+// Backpressure for streams. Sending an item costs one credit, and the reader grants a new credit for each item
+// that it consumes. A stream's delivery mode decides what happens to new items when no credit is left.
 import { AppError } from '../errors.ts'
 import type { CoalescedSource } from '../contract/index.ts'
 import type { Delivery } from '../contract/define.ts'
 
 /**
- * How many items can be sent before the reader acknowledges any. Lossless streams get enough to saturate a
- * connection with 50 ms latency. Other streams get 1, so that a slow reader receives at most one stale item.
+ * How many items can be sent before the reader has to acknowledge an item. For lossless streams, 32 is enough
+ * to saturate a connection with 50 ms latency. The other modes use 1, so that a slow reader receives at most
+ * one outdated item.
  */
 export const initialCredit: Readonly<Record<Delivery, number>> = { lossless: 32, coalesced: 1, latest: 1 }
 
@@ -81,7 +82,7 @@ async function deliverEach<T>(
   }
 }
 
-/** Pulls the source continuously, and merges items that are waiting for credit into one. */
+/** Reads the source continuously. While there is no credit, new items are merged into a single pending item. */
 async function deliverMerged<T>(
   source: CoalescedSource<T>,
   credit: Credit,
@@ -109,7 +110,8 @@ async function deliverMerged<T>(
     }
     wake()
   }
-  // Getters prevent type narrowing: TypeScript cannot see that `read` changes these variables while `write` waits.
+  // `read` changes these variables while `write` is waiting. TypeScript cannot see that and would narrow their
+  // types incorrectly, so `write` reads them through functions.
   const getWaiting = (): { readonly item: T } | null => waiting
   const getEnded = (): { readonly failure?: unknown } | null => ended
 
@@ -141,7 +143,7 @@ async function deliverMerged<T>(
   }
 }
 
-/** Does not wait for cleanup, because a hanging source must not keep a canceled call alive. */
+/** Closes the iterator without waiting for it, so that a source that hangs cannot delay cancellation. */
 function release(iterator: AsyncIterator<unknown>): void {
   const returned = iterator.return?.()
   if (returned !== undefined) Promise.resolve(returned).catch(() => {})

@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { appErrorData } from '../errors.ts'
 
-/** Increment when the frame format changes, so that a page from another version is rejected, not misread. */
+/** Increment this when the frame format changes, so that frames from an outdated client are rejected. */
 export const FRAME_VERSION = 1
 
 /** In UTF-16 code units. Sized for the largest request: a stack with a 5 MB file plus additional files. */

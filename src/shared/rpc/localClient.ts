@@ -1,5 +1,5 @@
-// A typed client for in-process handlers, used by the REST host. It runs the same checks as a remote call,
-// without encoding frames.
+// A typed client that calls handlers in the same process. The REST API uses it. Calls go through the same
+// checks as remote calls, but are not encoded as frames.
 import type { Contract } from '../contract/define.ts'
 import type { Caller, Client, Handlers } from '../contract/index.ts'
 import {
@@ -13,7 +13,10 @@ import {
 import { abortable } from './flowControl.ts'
 import type { ServeOptions } from './server.ts'
 
-/** Rejects only with AppError, and reports bugs to `onInternalError`. Streams are pulled at the reader's pace. */
+/**
+ * Calls always reject with an AppError. Unexpected errors are also reported to `onInternalError`. A stream
+ * produces an item only when the caller reads the next one.
+ */
 export function localClient<C extends Contract>(
   contract: C,
   handlers: Handlers<C>,

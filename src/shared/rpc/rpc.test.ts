@@ -142,7 +142,7 @@ describe('a call', () => {
     expect(await client.staff()).toEqual(names)
   })
 
-  it('validates clean items of a frozen list only once, and strips the others every time', async () => {
+  it('validates an item of a frozen list only once, unless the item has extra fields to strip', async () => {
     const read = vi.fn(() => 'Ada')
     const ada = Object.defineProperty({ name: '' }, 'name', { get: read })
     const all = [ada, { name: 'Bob', pin: 1 }]
@@ -160,7 +160,7 @@ describe('a call', () => {
     expect(again).toEqual([{ name: 'Ada' }, { name: 'Bob' }])
   })
 
-  it('fails as internal without leaking a response that violates the contract', async () => {
+  it('fails with an internal error instead of sending a response that violates the contract', async () => {
     const { client, faults: internalErrors } = open({
       owner: () => Promise.resolve(invalid({ nom: 'hunter2' })),
     })
@@ -176,7 +176,7 @@ describe('a call', () => {
     expect((await failure(client.close())).toData()).toEqual(sent.toData())
   })
 
-  it('reports other errors as internal and only logs the original', async () => {
+  it('reports other errors as internal errors, and logs the original error without sending it', async () => {
     const real = new Error('password=hunter2 at /root')
     const { client, faults: internalErrors } = open({
       close: () => {
@@ -330,7 +330,7 @@ describe('a lossless stream', () => {
     expect(received).toEqual(Array.from({ length: 200 }, (_, i) => i + 1))
   })
 
-  it('is not pulled beyond the credit of its reader', async () => {
+  it('reads no more items from the source than the reader has granted credit for', async () => {
     let pulled = 0
     async function* endless(): AsyncGenerator<number> {
       for (;;) yield ++pulled
@@ -380,7 +380,7 @@ describe('a lossless stream', () => {
 })
 
 describe('a slow reader', () => {
-  it('of a coalesced stream gets pending items merged into one', async () => {
+  it('gets pending items merged into one if the delivery mode is coalesced', async () => {
     const source = Object.assign(pushSource<Record<string, number>>(), {
       merge: (older: Record<string, number>, newer: Record<string, number>) => ({ ...older, ...newer }),
     })
@@ -398,7 +398,7 @@ describe('a slow reader', () => {
     await iterator.return?.()
   })
 
-  it('of a latest stream skips to the newest item', async () => {
+  it('skips to the newest item if the delivery mode is latest', async () => {
     const source = pushSource<number>()
     const { client } = open({ temperature: () => source })
     const iterator = client.temperature()[Symbol.asyncIterator]()

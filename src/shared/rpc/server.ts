@@ -73,7 +73,7 @@ export function serve<C extends Contract>(
         void respond(frame, call)
         return
       }
-      // These frames can race with the response, so an ID that is no longer open is not an error.
+      // The client may send a credit or cancel frame just as the call finishes, so an unknown ID is not an error.
       case 'credit':
         open.get(frame.id)?.credit?.grant(frame.credit)
         return

@@ -1,5 +1,5 @@
-// Strips every response and stream item to the fields in the contract, so that secrets and internal data
-// cannot leak. This includes lossless streams.
+// Removes all fields that the contract does not declare, so that secrets and internal data cannot leak to a
+// client. This applies to every response, and to the items of streams in every delivery mode.
 import { z } from 'zod'
 import type { Method } from '../contract/define.ts'
 import { AppError } from '../errors.ts'
@@ -21,7 +21,7 @@ export function stripResponse({ name, method }: NamedMethod, response: unknown):
   })
 }
 
-/** A batch takes about 20 ms. */
+/** Validating this many list items takes about 20 ms. */
 const BATCH_SIZE = 2_000
 /**
  * For each method, remembers the immutable list items that have no extra fields, so that they are not checked
@@ -29,7 +29,10 @@ const BATCH_SIZE = 2_000
  */
 const cleanItems = new WeakMap<Method, WeakSet<object>>()
 
-/** Yields to the event loop between batches of a long list. The items of a frozen list are assumed to be immutable. */
+/**
+ * Like `stripResponse`, but processes a long list in batches so that the event loop is not blocked. If the
+ * list is frozen, its items are assumed to be immutable, and items that have already passed are skipped.
+ */
 export async function stripResponseInBatches(
   named: NamedMethod,
   response: unknown,

@@ -27,7 +27,7 @@ interface Pull {
   readonly reject: (error: AppError) => void
 }
 
-/** Buffered items are delivered before a failure, but are dropped on abort. */
+/** If the stream fails, the reader gets the buffered items before the error. Aborting discards those items. */
 export function openSubscription(channel: SubscriptionChannel): AsyncIterator<unknown> {
   const items: unknown[] = []
   const pulls: Pull[] = []
@@ -48,7 +48,7 @@ export function openSubscription(channel: SubscriptionChannel): AsyncIterator<un
   }
   const abort = (): void => stop(new AppError('cancelled', 'The request was canceled.'))
 
-  /** Resolves pending `next()` calls. A failure is reported once, and then the iterator is done. */
+  /** Resolves pending `next()` calls. If the stream failed, one call is rejected and later calls return `done`. */
   const settle = (): void => {
     while (pulls.length > 0 && (items.length > 0 || end !== null)) {
       const pull = pulls.shift()

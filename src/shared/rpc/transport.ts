@@ -1,14 +1,18 @@
-// Carries opaque frames between a page and the backend over IPC, a WebSocket, or memory in tests.
+// A transport carries frames between the UI and the backend without interpreting them. There are
+// implementations for Electron IPC and WebSocket, and an in-memory implementation for tests.
 
 /** A bidirectional channel for text frames. Frames arrive complete, in order and at most once. */
 export interface RpcTransport {
-  /** A closed transport drops the frame. The sender is notified through `onClose`. */
+  /** If the transport is closed, the frame is silently dropped. Use `onClose` to detect this. */
   send(frame: string): void
   /** Returns an unsubscribe function. */
   onMessage(listener: (frame: string) => void): () => void
-  /** Calls the listener once with the reason, even if already closed. Returns an unsubscribe function. */
+  /**
+   * Calls the listener once when the transport closes, or right away if it is already closed. Returns an
+   * unsubscribe function.
+   */
   onClose(listener: (reason: string) => void): () => void
-  /** Idempotent. */
+  /** Safe to call more than once. */
   close(reason?: string): void
 }
 

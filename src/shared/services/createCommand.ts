@@ -52,7 +52,7 @@ const sectionFlags = (
 function healthFlags({ healthcheck }: ServiceDraft): string[] {
   if (healthcheck === null) return []
   if (healthcheck.kind === 'none') return ['--no-healthcheck']
-  // Zero means to inherit from the image, which is Docker's default.
+  // A value of zero means "use the image's setting". That is Docker's default, so no flag is needed.
   const times = ['intervalNs', 'timeoutNs', 'startPeriodNs', 'retries'] as const
   return [
     '--health-cmd',

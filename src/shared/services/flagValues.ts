@@ -31,7 +31,7 @@ export function mountFlag({ type, source = '', target, readOnly = false, sizeByt
   ])
 }
 
-/** 500000000 → `0.5`, with up to nine decimals. */
+/** Converts nano-CPUs to cores with up to nine decimals: 500000000 → `0.5`. */
 export function cpuFlag(nanoCpus: number): string {
   const whole = Math.floor(nanoCpus / 1e9)
   const rest = String(nanoCpus % 1e9)

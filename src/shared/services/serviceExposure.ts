@@ -1,4 +1,5 @@
-// Checks what a service exposes to outsiders. The exposure review, stack plans and previews all use these checks.
+// Finds security risks in a service, such as a published database port. The same checks run in the exposure
+// review, in stack deployment plans and in previews.
 import { isTraefik } from '../apps/proxyService.ts'
 import { DATABASE_PORT_FIX, DATABASE_PORT_RISK, isDatabasePort } from '../databases/databasePorts.ts'
 import type { ExposureFinding } from '../model/exposure.ts'
@@ -10,11 +11,14 @@ type ExposureFacts = Pick<Service, 'mountsDockerSocket' | 'plainPasswords'>
 export type ExposedService = Pick<Service, 'name' | 'image' | 'labels' | 'ports'> & ExposureFacts
 
 export interface Exposure extends Pick<ExposureFinding, 'kind' | 'serious' | 'title' | 'reason' | 'fix'> {
-  /** The affected ports, variables or objects. If an entry is added, a dismissed finding is shown again. */
+  /**
+   * The affected ports, variables or objects. If this list gains an entry after the user has dismissed the
+   * warning, the warning is shown again.
+   */
   readonly subjects: readonly string[]
 }
 
-/** For each official image, the variables that have a `_FILE` variant, which reads the value from a file. */
+/** For each official image, the password variables that can be read from a file by setting `<NAME>_FILE`. */
 const FILE_VARIABLES = new Map([
   ['postgres', ['POSTGRES_PASSWORD']],
   ['mysql', ['MYSQL_ROOT_PASSWORD', 'MYSQL_PASSWORD']],
@@ -43,7 +47,7 @@ export function readExposureFacts(spec: Json): ExposureFacts {
   }
 }
 
-/** Describes a service that is not deployed yet. */
+/** Builds the input for the checks from a spec, so that a service can be checked before it is deployed. */
 export const toExposedService = (name: string, spec: Json): ExposedService => ({
   name,
   image: textOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Image')),
@@ -82,17 +86,17 @@ function findDockerSocket({
     enable === 'true' ||
     (enable !== 'false' && Object.keys(labels).some((key) => /^traefik\.\w+\.routers\./i.test(key)))
   if (ports.length === 0 && !isRouted) return null
-  // Traefik needs both public ports and the Docker API, so this is its normal configuration.
+  // Traefik needs both public ports and the Docker API to work, so the risk is not marked as serious for it.
   const isProxy = isTraefik(image)
   return {
     kind: 'dockerSocket',
     serious: !isProxy,
     title: `${name} is reachable from outside and mounts the Docker socket`,
     reason:
-      'Anyone who takes over this service has root access to its node, and on a manager to the whole swarm. A read-only mount does not prevent this.',
+      'Anyone who takes over this service has root access to its node. If that node is a manager, they control the whole swarm. A read-only mount does not prevent this.',
     fix: isProxy
       ? 'Traefik reads its routes from Docker. Keep Traefik up to date, or connect it through a read-only socket proxy.'
-      : 'Remove the mount, or remove the service’s published ports and domains and connect through SSH.',
+      : 'Remove the Docker socket mount. Alternatively, remove the service’s published ports and domains, and access the service through SSH.',
     subjects: [...ports.map(({ target }) => String(target)), ...(isRouted ? ['route'] : [])],
   }
 }
@@ -104,7 +108,7 @@ function findPlainPasswords({ name, plainPasswords }: ExposedService): Exposure 
     serious: false,
     title: `${name} has a password in ${plainPasswords.join(', ')}`,
     reason: 'Anyone who can inspect the service or its containers can read environment variables.',
-    fix: `Add a secret with the same password to the service, and set ${plainPasswords.map((each) => `${each}_FILE`).join(', ')} to its path in /run/secrets instead.`,
+    fix: `Move the password into a secret and add the secret to the service. Then set ${plainPasswords.map((each) => `${each}_FILE`).join(', ')} to the secret’s path in /run/secrets.`,
     subjects: plainPasswords,
   }
 }

@@ -38,7 +38,7 @@ const pairPaths = {
 } as const
 const logPath = [...task, 'LogDriver'] as const
 
-/** Settings that need no conversion and are not in the `settings` table. */
+/** Spec paths of the settings that are missing from the `settings` table but are also read and written as is. */
 const others = {
   image: [...container, 'Image'],
   replicas: ['Mode', 'Replicated', 'Replicas'],
@@ -72,7 +72,7 @@ export const readLogSetting = (spec: Json): LogSetting | null => {
   return driver === '' ? null : { driver, options: toStringRecord(getPath(spec, ...logPath, 'Options')) }
 }
 
-/** Returns the pairs in spec order, omitting variables without a value. */
+/** Returns environment variables or labels in spec order. Variables that have no `=` are omitted. */
 export function readSpecPairs(spec: Json, field: PairField): Array<readonly [name: string, value: string]> {
   const value = getPath(spec, ...pairPaths[field])
   if (field !== 'env') return Object.entries(toStringRecord(value))
@@ -126,7 +126,7 @@ export const isSameSetting = (
     ? (one ?? null) === (other ?? null)
     : isSameValue(one, other)
 
-/** Docker treats most empty values as unset. */
+/** Treats '', 0, false and [] as equal to an unset value, as Docker does for most settings. */
 export const isSameValue = (one: unknown, other: unknown): boolean => normalize(one) === normalize(other)
 
 function normalize(value: unknown): string {
@@ -211,12 +211,16 @@ const isEmpty = (value: unknown): boolean => value === '' || (Array.isArray(valu
 function put(spec: Json, path: readonly string[], value: unknown): Json {
   if (value === null) return getPath(spec, ...path) === undefined ? spec : deletePath(spec, path)
   const [first = ''] = path
-  // A new policy needs Parallelism: 1 to match Docker's default. Without the field, all tasks are replaced at once.
+  // Without an update or rollback policy, Docker replaces one task at a time. With a policy that lacks
+  // Parallelism, it replaces all tasks at once. A new policy therefore starts with Parallelism: 1.
   const isNewPolicy = (first === 'UpdateConfig' || first === 'RollbackConfig') && !isRecord(spec[first])
   return withPath(isNewPolicy ? { ...spec, [first]: { Parallelism: 1 } } : spec, path, value)
 }
 
-/** Deletes a value and any parents left empty, because Docker treats an empty policy differently from a missing one. */
+/**
+ * Deletes a value, and then any parent objects that became empty. Docker treats an empty policy differently
+ * from a missing policy.
+ */
 function deletePath(spec: Json, path: readonly string[]): Json {
   const after = withPath(spec, path, undefined)
   const parent = path.slice(0, -1)
@@ -238,7 +242,10 @@ function withVariable(
   return index === -1 ? [...lines, `${name}=${value}`] : lines.with(index, `${name}=${value}`)
 }
 
-/** Builds the desired list. Unchanged items, and items that `read` cannot parse, are preserved exactly. */
+/**
+ * Converts the desired items to a list for the spec. Unchanged items keep their original JSON, so that fields
+ * unknown to Swarmdeck are not lost. Items that `read` cannot parse also stay in the list.
+ */
 function mergeItems<Item extends object>(
   current: readonly unknown[],
   read: (raw: unknown) => readonly Item[],
@@ -271,7 +278,7 @@ const rawPort = ({ published, target, protocol, mode }: PortSetting): Json => ({
   PublishMode: mode,
 })
 
-/** Skips types that the form does not support, such as cluster volumes. */
+/** Returns an empty list for mount types that the service form does not support, such as cluster volumes. */
 function mountOf(raw: unknown): MountSetting[] {
   const type = textOf(getPath(raw, 'Type')) || 'volume'
   if (type !== 'volume' && type !== 'bind' && type !== 'tmpfs') return []
@@ -342,7 +349,7 @@ const toStringRecord = (value: unknown): Record<string, string> =>
 const without = (record: Json, ...keys: readonly string[]): Json =>
   Object.fromEntries(Object.entries(record).filter(([key]) => !keys.includes(key)))
 
-/** The parts of the spec that no setting covers. Edits never change them. */
+/** Returns the parts of the spec that Swarmdeck has no setting for. Editing a service never changes them. */
 export function getUneditableFields(spec: Json): Json {
   let rest: Json = without(spec, 'Name', 'Labels')
   for (const path of [
@@ -392,7 +399,7 @@ const getUneditableMountFields = (raw: unknown): readonly unknown[] =>
         'Target',
       ])
 
-/** Returns an item's unknown keys, along with the key that identifies the item. */
+/** Returns the fields that are not in `known`, plus the field named by `id` so that the item can be identified. */
 function getExtraFields(raw: unknown, id: string, known: readonly string[]): readonly Json[] {
   const more = recordOf(pruneEmpty(without(recordOf(raw), ...known)))
   return Object.keys(more).length === 0 ? [] : [{ [id]: getPath(raw, id), ...more }]

@@ -1,7 +1,8 @@
-// Computes how severe a service's problem is. Lists, findings, alerts, badges and the REST API all use this result.
+// Rates how severe a service's problem is. Lists, health checks, alerts, badges and the REST API all use this
+// function, so that they agree.
 import { isJob, type Service } from '../model/service.ts'
 
-/** Returns null if the service is healthy or in an intentional transition. */
+/** Returns null if the service is healthy or is going through an expected change, such as an update. */
 export function serviceSeverity({
   health,
   mode,

@@ -9,11 +9,11 @@ import { csvFlag, shlexJoin } from '../text/shellQuote.ts'
 
 const pairFlags = { env: '--env', labels: '--label', containerLabels: '--container-label' } as const
 
-/** The flag for a single-value setting. It works with both `create` and `update`. */
+/** Returns the flag for a single-value setting. `docker service create` and `update` both accept it. */
 export function singleFlag(field: SingleField, value: unknown): string[] {
   const { flag, kind, unset } = getSettingRow(field)
   if (kind === 'switch') return [`${flag}=${value === true}`]
-  // To unset a choice, pass Docker's default.
+  // The CLI cannot unset an option that has fixed choices, so Docker's default value is passed instead.
   return [flag, kind === 'choice' ? textOf(value) || unset : settingKinds[kind].flag(value)]
 }
 
@@ -57,7 +57,7 @@ export function settingFlags(change: ServiceChange): string[] {
         (each) => `spread=${each}`,
       )
     case 'ports':
-      // `--publish-rm` needs the full port, because Docker matches on target, protocol and mode.
+      // Docker finds the port to remove by target, protocol and mode, so `--publish-rm` needs all of these.
       return listFlags(change, '--publish', publishFlag, publishFlag)
     case 'mounts':
       return listFlags(change, '--mount', mountFlag, ({ target }) => target)

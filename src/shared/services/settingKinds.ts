@@ -13,7 +13,6 @@ interface SettingKind {
   readonly schema: z.ZodType
   /** Formats the value for the Docker CLI. */
   readonly flag: (value: unknown) => string
-  /** Formats the value for display. */
   readonly format: (value: unknown) => string
   /** Formats the value for a form field. `parse` is the inverse. */
   readonly toInput: (value: unknown) => string
@@ -107,7 +106,7 @@ export const settingKinds = {
     toInput: (value) => shellLine(listOf(value).map(textOf)),
     parse: parseWords,
   },
-  /** A list whose items are added and removed with separate flags. */
+  /** A list of strings. The CLI changes it item by item, with flags such as `--dns-add` and `--dns-rm`. */
   texts: {
     schema: z.array(text).max(1000),
     flag: toText,

@@ -1,5 +1,6 @@
-// Defines every single-value service setting. The change schema, Docker flags, form, diffs, undo, service page and
-// REST API are all derived from this table. Lists of records, such as ports and mounts, are in serviceSettings.ts.
+// Defines every service setting that has a single value. The change schema, Docker flags, edit form, diffs,
+// undo, service page and REST API are all derived from this table. Settings that are lists of objects, such
+// as ports and mounts, are in serviceSettings.ts.
 import { settingKinds, type KindName } from './settingKinds.ts'
 
 export type SettingSection =
@@ -18,9 +19,9 @@ interface Row {
   readonly at: readonly [string, ...string[]]
   /** The flag for `docker service update`. */
   readonly flag: string
-  /** The key in a stack file, which is also used in diffs. */
+  /** The setting's key in a stack file. Diffs use this key as the setting's name. */
   readonly file: string
-  /** The section of the form and of the service page. */
+  /** The section in which the edit form and the service page show the setting. */
   readonly section: SettingSection
   readonly label: string
   /** Docker's default, which the form shows if the value is not set. May be empty. */
@@ -28,7 +29,7 @@ interface Row {
   /** True if Docker treats zero as unset and applies a nonzero default. */
   readonly zeroIsUnset?: true
   readonly placeholder?: string
-  /** Shown after the field. */
+  /** A hint that the form shows after the input field. */
   readonly note?: string
   readonly unit?: string
 }
@@ -37,7 +38,7 @@ interface ValueRow extends Row {
 }
 interface ChoiceRow extends Row {
   readonly kind: 'choice'
-  /** Labels by value. */
+  /** Maps each allowed value to its label. */
   readonly choices: Readonly<Record<string, string>>
 }
 
@@ -194,7 +195,7 @@ export const settings = {
     section: 'container',
     label: 'Read-only',
     unset: 'false',
-    note: 'root file system of the container',
+    note: 'makes the container’s root file system read-only',
   },
   command: {
     at: [...container, 'Command'],

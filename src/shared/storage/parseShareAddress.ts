@@ -101,7 +101,7 @@ function withOptions(device: ParsedShare | null, options: string): ParsedShare |
   return extra.length === 0 ? share : { ...share, extra: extra.join(',') }
 }
 
-/** Returns null if the option does not correspond to a share field. */
+/** Applies a mount option such as `ro` to the share. Returns null if the share has no field for the option. */
 function applyOption(share: ParsedShare, option: string): ParsedShare | null {
   const [, key = '', value = ''] = /^([^=]*)=?(.*)$/.exec(option) ?? []
   if (key === 'ro' || key === 'rw') return { ...share, readOnly: key === 'ro' }

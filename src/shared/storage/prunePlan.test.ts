@@ -89,7 +89,7 @@ describe('an image', () => {
     expect(decide({ pulled: false })).toBe('stays: not in a registry; cannot be pulled')
     expect(decide({ lastUsedAt: null }, { uncertain: true })).toBe('goes: no known use')
     expect(decide({ pulled: false }, { uncertain: true })).toBe('goes: not in a registry')
-    // Recent use takes precedence over `uncertain`.
+    // A recently used image is kept even if the `uncertain` option is on.
     expect(decide({ pulled: false, lastUsedAt: ago(0) }, { uncertain: true })).toBe('stays: used 0 min ago')
   })
 
@@ -106,7 +106,7 @@ describe('an image', () => {
     )
   })
 
-  it('used by an exited container is removed only if that container is', () => {
+  it('used by an exited container is removed only if the container is removed too', () => {
     const held = { endedContainers: ['c1'] }
     expect(decide(held, {}, [container()])).toBe('goes: unused for 8 d')
     const stays = 'stays: used by exited container shop_web.1.abc'

@@ -12,9 +12,9 @@ export interface PruneOptions {
    */
   readonly uncertain: boolean
   readonly buildCache: boolean
-  /** Exited task containers. */
+  /** Whether to remove the exited containers of service tasks. */
   readonly containers: boolean
-  /** Stopped containers that do not belong to a service. */
+  /** Whether to remove stopped containers that do not belong to a service. */
   readonly stopped: boolean
   readonly networks: boolean
   readonly volumes: boolean
@@ -30,7 +30,7 @@ export interface SpaceItem {
   readonly name: string
   readonly bytes: number
   readonly why: string
-  /** An image's tags and digests on the node. All of them must be removed. */
+  /** The image's tags and digests on the node. Docker deletes the image only when all of them are removed. */
   readonly references?: readonly string[]
   /** The number of objects that this item represents. Default: 1. */
   readonly count?: number
@@ -160,7 +160,7 @@ function decideContainer(
   return options.containers ? remove('includes its logs') : keep('exited containers are not selected')
 }
 
-/** @param keptContainers the names, by ID, of the exited containers that the prune does not remove */
+/** @param keptContainers the exited containers that remain after the prune, as a map from ID to name */
 function decideImage(
   image: NodeImage,
   keptContainers: ReadonlyMap<string, string>,
@@ -225,7 +225,7 @@ export const spaceCommands = (plans: readonly SpacePlan[]): string[] =>
       ...line(
         ['image', 'rm'],
         ofKind('image').flatMap(({ id, references = [] }) => {
-          // Removing an image's last tag also removes its digest.
+          // Docker removes the digest together with the last tag, so digests are listed only for untagged images.
           const tags = references.filter((each) => !each.includes('@'))
           if (tags.length > 0) return tags
           const digests = new Set(references.map((each) => each.replace(/:[^:/@]+@/, '@')))

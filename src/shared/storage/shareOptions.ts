@@ -6,7 +6,7 @@ import { maskOptions, passwordOption } from './volumeOptions.ts'
 
 type Options = Readonly<Record<string, string>>
 
-/** Shown instead of the password. Only the backend substitutes the real one. */
+/** The UI shows this instead of a share's password. The backend replaces it with the real password. */
 export const passwordPlaceholder = '…'
 
 /**
@@ -21,19 +21,21 @@ export function shareOptions(share: Share, password = ''): Record<string, string
         `nfsvers=${share.version}`,
         share.readOnly ? 'ro' : 'rw',
         share.retry,
-        // NFSv3 locking needs a daemon that Docker nodes rarely run.
+        // NFSv3 locking needs a daemon that Docker nodes rarely run, so locking is off unless the user enables it.
         share.version === '3' && !/(?:^|,)(?:no)?lock(?:,|$)/.test(share.extra) ? 'nolock' : '',
         share.extra,
       ]
       return { type: 'nfs', device: `:${share.path}`, o: joinOptions(o) }
     }
     case 'cifs': {
-      // Split `ACME\web` into domain and user. mount.cifs normally does this, but Docker calls the kernel directly.
+      // Split a name such as `ACME\web` into domain and user. The mount.cifs helper normally does this, but
+      // Docker passes the options directly to the kernel.
       const [, domain = share.domain, user = share.user] =
         (share.domain === '' ? /^([^\\]+)\\(.+)$/.exec(share.user) : null) ?? []
       const o = [
         `addr=${share.server}`,
-        // The kernel has no `guest` option, so log in as a user named guest. Servers treat unknown users as guests.
+        // The kernel has no `guest` option. Without a user name, log in as "guest" instead, which works because
+        // servers treat unknown users as guests.
         `username=${user === '' ? 'guest' : user}`,
         user === '' || password === '' ? '' : passwordOption(password),
         domain === '' ? '' : `domain=${domain}`,
@@ -69,18 +71,18 @@ export function volumeKind(driver: string, options: Options): string {
   return type === '' || type === 'none' ? 'local' : type
 }
 
-/** For example `10.0.0.5:/srv/data` or `//files/team`. Null if the volume is not a share. */
+/** Returns an address such as `10.0.0.5:/srv/data` or `//files/team`, or null if there is no `device` option. */
 export function shareAddress(options: Options): string | null {
   const device = options['device'] ?? ''
   if (device === '') return null
   return device.startsWith(':') ? `${mountOption(options, 'addr') ?? ''}${device}` : device
 }
 
-/** The share at an address, with defaults for the other fields. Null if the text is not an address. */
+/** Parses a share address and fills the remaining fields with defaults. Returns null if it is invalid. */
 export const shareFromAddress = (text: string): Share | null =>
   shareSchema.safeParse(parseShareAddress(text)).data ?? null
 
-/** Each share or volume gets its own variable, because their passwords can differ. */
+/** Names the stack variable for a share's password. Passwords can differ, so each share gets its own variable. */
 export const passwordVariable = (name: string): string =>
   `SHARE_PASSWORD_${name.toUpperCase().replace(/[^A-Z0-9]+/g, '_')}`
 
@@ -93,7 +95,7 @@ export const toStackFileOptions = (options: Options, variable = 'SHARE_PASSWORD'
 
 /**
  * The YAML lines under a volume's key in a stack file. Empty for a plain local volume.
- * @param name an exact volume name, to avoid the stack prefix
+ * @param name if set, Docker uses exactly this volume name instead of adding the stack name as a prefix
  */
 export function volumeEntry(options: Options, name?: string, variable?: string): string[] {
   const entries = Object.entries(toStackFileOptions(options, variable))

@@ -1,7 +1,8 @@
 // Masks passwords in volume driver options. A CIFS mount has its password among the options.
 type Options = Readonly<Record<string, string>>
 
-// Options of the kernel's CIFS client (smb3_fs_parameters in fs/smb/client/fs_context.c) and generic mount options.
+// The known mount options: the generic options, and the options of the kernel's CIFS client
+// (smb3_fs_parameters in fs/smb/client/fs_context.c).
 const FLAGS = `ac acl atime auto autotune async bind blocksend brl case cifsacl compress defaults delete dev dfs diratime dirsync domainauto
   dynperm exec fail forcegid forcemand forcemandatorylock forceuid fsc guest handlecache hard idsfromsid ignore_signature ignorecase intr
   lease linux locallease mand mapchars mapposix mfsymlinks modefromsid modesid multichannel multiuser nativesocket _netdev perm
@@ -15,7 +16,8 @@ const PASSWORD_KEY = String.raw`\bpass(?:word|wd)?\d*=`
 const KNOWN_OPTION = `(?:(?:no)?${anyOf(FLAGS)}|(?:${anyOf(KEYS)}=|${PASSWORD_KEY})[^,]*)`
 
 /**
- * A password can contain an unescaped comma, so the match extends until only known options remain.
+ * Matches a password in comma-separated mount options. A comma does not reliably end the password, because it
+ * may be part of it. The match therefore continues until the remaining text consists only of known options.
  * @param end a pattern for the end of the options
  */
 const passwordPattern = (end: string, flags: string): RegExp =>
@@ -31,7 +33,7 @@ export const escapePassword = (password: string): string => password.replaceAll(
 /** @param password the password before its commas are escaped */
 export const passwordOption = (password: string): string => `password=${escapePassword(password)}`
 
-/** Whether the mount options contain a password with an unescaped comma. The kernel would cut the password off there. */
+/** Detects an unescaped comma in the password. The kernel would treat that comma as the end of the password. */
 export const hasUnescapedPasswordComma = (o: string): boolean =>
   (o.match(passwordInOptions) ?? []).some((password) => password.replaceAll(',,', '').includes(','))
 
@@ -41,12 +43,12 @@ export const maskMountError = (text: string): string => text.replace(passwordInM
 /** Masks `password=` and `pass=` within one option's value. */
 export const maskOptionValue = (value: string, mask = '…'): string =>
   value.replace(passwordInOptions, (match, name: string) => {
-    // If the password is already a placeholder, preserve all options after it, including unknown ones.
+    // A placeholder or variable has a clear end, so even unknown options after it can stay visible.
     const rest = /^(?:…|\$+\{\w+\})(,[^,].*)$/s.exec(match.slice(name.length))?.[1] ?? ''
     return `${name}${mask}${maskOptionValue(rest, mask)}`
   })
 
-/** Masks `password=` and `pass=` within `o`, and any option that is itself a password. */
+/** Masks passwords inside option values such as `o`. If an option's name contains "pass", masks its whole value. */
 export const maskOptions = (options: Options, mask = '…'): Record<string, string> =>
   Object.fromEntries(
     Object.entries(options).map(([key, value]) => [

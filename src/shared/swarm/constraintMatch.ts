@@ -1,7 +1,7 @@
 // Evaluates placement constraints the same way as SwarmKit's constraint package.
 import type { SwarmNode } from '../model/node.ts'
 
-/** A constraint that cannot be evaluated here (node.ip) counts as met. */
+/** Constraints that Swarmdeck cannot evaluate, such as `node.ip`, are treated as met. */
 export const meetsConstraints = (node: SwarmNode, constraints: readonly string[]): boolean =>
   constraints.every((constraint) => compileConstraint(constraint)(node))
 
@@ -12,7 +12,7 @@ export function eligibleNodes(nodes: Iterable<SwarmNode>, constraints: readonly 
   )
 }
 
-/** The node label a constraint depends on, or null. */
+/** Returns the label key of a `node.labels.*` constraint, or null for other constraints. */
 export const labelKeyOf = (constraint: string): string | null =>
   /^node\.labels\.(.+?)\s*(?:==|!=)/i.exec(constraint)?.[1] ?? null
 
@@ -52,7 +52,7 @@ export function compileConstraint(constraint: string): (node: SwarmNode) => bool
   }
 }
 
-/** The node's value for a key, with any aliases. Null if the key cannot be evaluated here. */
+/** Returns the node's value for a constraint key, followed by any aliases. Null if the key is not supported. */
 function valuesOf(node: SwarmNode, key: string): readonly string[] | null {
   const lower = key.toLowerCase()
   if (lower.startsWith('node.labels.')) return [node.labels[key.slice('node.labels.'.length)] ?? '']

@@ -7,7 +7,7 @@ export interface ObjectVersion {
   readonly version: number
 }
 
-/** Only suffixes such as `_v2`, `-v2` and `.v2` are versions. A trailing number without the `v` is part of the name. */
+/** Recognizes suffixes such as `_v2`, `-v2` and `.v2`. A trailing number without `v` is part of the base name. */
 export function versionOf(name: string): ObjectVersion {
   const found = /^(.+)[-_.]v(\d{1,6})$/.exec(name)
   const [, base, number] = found ?? []
@@ -16,7 +16,10 @@ export function versionOf(name: string): ObjectVersion {
     : { base, version: Number(number) }
 }
 
-/** Returns the name that follows the highest version in `names`, such as `db_password_v3`. Uses the same separator as `name`. */
+/**
+ * Returns the name for the next version, such as `db_password_v3` if the highest version in `names` is
+ * `db_password_v2`. The suffix uses the same separator as `name`.
+ */
 export function nextVersionName(name: string, names: readonly string[]): string {
   const { base } = versionOf(name)
   const taken = names.map(versionOf).filter((each) => each.base === base)

@@ -16,9 +16,9 @@ import { formatPreciseBytes } from '../text/units.ts'
 export interface Load {
   nanoCpus: number
   memoryBytes: number
-  /** Generic resources by kind. */
+  /** Reserved generic resources, such as GPUs, keyed by kind. */
   readonly generic: Map<string, number>
-  /** For example, `80/tcp`. */
+  /** Ports that tasks publish in host mode, such as `80/tcp`. */
   readonly hostPorts: Set<string>
   /** Task counts by service ID. */
   readonly tasks: Map<string, number>
@@ -102,9 +102,9 @@ export interface PlacementRule {
   readonly obstacle: Obstacle
   /** For example, `disk = ssd` or `2 GiB free`. */
   readonly label: string
-  /** The original constraint, if the rule comes from one. */
+  /** The text of the placement constraint that this rule checks, if any. */
   readonly constraint?: string
-  /** Returns the node's actual value (such as `hdd`) and an explanation, or null if the node passes. */
+  /** Returns null if the node meets the rule. Otherwise, returns its actual value (such as `hdd`) and a message. */
   readonly fails: (node: SwarmNode, load: Load) => { readonly has: string; readonly why: string } | null
 }
 
@@ -239,7 +239,7 @@ interface Rules {
 }
 const loadObstacles: ReadonlySet<Obstacle> = new Set<Obstacle>(['hostPort', 'full', 'resources'])
 
-/** Cached because a forecast checks each service against each node many times. */
+/** Rules are cached, because predicting placement checks each service against each node many times. */
 const rulesCache = new WeakMap<Placeable, Rules>()
 function rulesOf(service: Placeable): Rules {
   const found = rulesCache.get(service)
@@ -271,7 +271,7 @@ export function findPlacementFailure(
 export const hasRoom = (node: SwarmNode, service: Placeable, load: Load = idle): boolean =>
   rulesOf(service).loadRules.every(({ fails }) => fails(node, load) === null)
 
-/** The scheduler balances by the service's task count first, then by the total task count. */
+/** Docker prefers the node with the fewest tasks of this service, and breaks ties by the total number of tasks. */
 const weight = (load: Load | undefined, serviceId: string): number =>
   load === undefined ? 0 : (load.tasks.get(serviceId) ?? 0) * 1e6 + load.count
 const TASK_WEIGHT = 1e6 + 1
@@ -289,7 +289,7 @@ export function assignTasks(
   assign: (nodeId: string) => void,
 ): number {
   const canTakeTask = (node: SwarmNode): boolean => hasRoom(node, service, getLoad(node.id))
-  // No node gains capacity during the loop, so the list only shrinks.
+  // Assigning tasks never frees capacity, so a node that becomes full can be dropped from the list for good.
   let candidates = nodes.map((node) => ({ node, weight: weight(getLoad(node.id), service.id) }))
   let placed = 0
   while (placed < count && candidates.length > 0) {
@@ -303,9 +303,9 @@ export function assignTasks(
 }
 
 /**
- * A `start-first` update needs room for a new task while the old tasks are still running.
- * If only the old tasks prevent this, returns one reason for each node that they block.
- * Returns null if some node has room, or if no node would qualify even without the old tasks.
+ * Detects a `start-first` update that would hang. Such an update starts a new task while the old tasks still
+ * hold their ports and resources. Returns one failure for each node that only the old tasks make ineligible.
+ * Returns null if some node can take the new task, or if no node could take it even without the old tasks.
  * @param service the new service settings, with the ID of the running service
  */
 export function findStartFirstObstacles(
@@ -346,7 +346,10 @@ function runsOn(node: SwarmNode, platforms: readonly string[]): boolean {
   })
 }
 
-/** Docker reports plugins with a tag, which driver names often omit. Older engines do not report log plugins. */
+/**
+ * Ignores the `:latest` tag, which nodes report but service specs often omit. Older Docker versions do not
+ * report log plugins, so a node that reports none is assumed to have the plugin.
+ */
 function hasPlugin({ plugins }: SwarmNode, { type, name }: Service['needs']['plugins'][number]): boolean {
   const reported = type === 'Log' ? plugins.filter((each) => each.type === 'Log') : plugins
   return (

@@ -1,5 +1,5 @@
-// Explains why a service's tasks cannot be placed: checks every node against every rule, lists the closest
-// matches first and suggests fixes.
+// Explains why a service's tasks cannot be placed, and suggests fixes. Every node is checked against every
+// placement rule. The nodes that come closest to being eligible are listed first.
 import { byName } from '../text/naturalSort.ts'
 import { labelKeyOf, meetsConstraints } from './constraintMatch.ts'
 import { findPinnedNode } from './lostNode.ts'
@@ -20,7 +20,7 @@ import { formatPreciseBytes } from '../text/units.ts'
 
 export interface PlacementRow {
   readonly node: SwarmNode
-  /** For each rule, the node's actual value, or null if the node passes. */
+  /** One cell per rule: null if the node meets the rule, and otherwise the node's actual value. */
   readonly cells: readonly (string | null)[]
   /** A short summary, such as `One step away`. */
   readonly verdict: string
@@ -57,7 +57,7 @@ interface Candidate {
 
 const MAX_REMEDIES = 4
 
-/** @param tasks the tasks of all services that currently reserve resources */
+/** @param tasks the active tasks of all services, which are needed to compute each node's free capacity */
 export function placementTable(
   service: Service,
   nodes: readonly SwarmNode[],
@@ -71,21 +71,21 @@ export function placementTable(
     const cells = all.map((rule) => rule.fails(node, load)?.has ?? null)
     return { node, load, cells, failed: all.filter((_, index) => cells[index] !== null) }
   })
-  // Hide platform and plugin rules that every node passes.
+  // Platform and plugin rules are shown only if at least one node fails them.
   const isShown = all.map(
     ({ obstacle }, index) =>
       (obstacle !== 'platform' && obstacle !== 'plugin') ||
       candidates.some(({ cells }) => cells[index] !== null),
   )
-  const shown = <T>(list: readonly T[]): readonly T[] => list.filter((_, index) => isShown[index])
+  const filterColumns = <T>(list: readonly T[]): readonly T[] => list.filter((_, index) => isShown[index])
   const sorted = candidates.toSorted(
     (a, b) => distance(a) - distance(b) || byName(a.node.hostname, b.node.hostname),
   )
   return {
-    rules: shown(all).map(({ label }) => label),
+    rules: filterColumns(all).map(({ label }) => label),
     rows: sorted.map((candidate) => ({
       node: candidate.node,
-      cells: shown(candidate.cells),
+      cells: filterColumns(candidate.cells),
       verdict: verdictOf(candidate),
       isNear: isNear(candidate),
     })),
@@ -97,8 +97,8 @@ const onlyFailedRule = ({ failed }: Candidate): PlacementRule | null =>
   failed.length === 1 ? (failed[0] ?? null) : null
 
 /**
- * Returns the key of a required label that the node lacks. Returns null if the node has the label with another
- * value, because that is probably intentional.
+ * If a missing label is the only reason why the node is ineligible, returns the label's key. A label with a
+ * different value does not count as missing, because that value is probably intentional.
  */
 function missingLabel(candidate: Candidate): string | null {
   const constraint = onlyFailedRule(candidate)?.constraint
@@ -164,7 +164,7 @@ function suggestRemedies(
       found.push({
         title: `Restore everything from ${allowed[0]?.node.hostname ?? lostNode}`,
         detail:
-          'If the node is lost for good, restore its newest backups on another node and move its services there.',
+          'If the node is permanently lost, restore its newest backups on another node and move its services there.',
         button: {
           label: 'Restore everything…',
           does: { kind: 'cluster.rebuild', scope: { kind: 'node', node: lostNode } },
@@ -200,7 +200,7 @@ function suggestRemedies(
     const { node } = unlabeled
     found.push({
       title: `Label ${node.hostname} with ${key}=${wanted}`,
-      detail: `Add the label only if it is accurate, because other services may rely on it.${startsEmpty}`,
+      detail: `Other services may rely on this label, so add it only if it describes the node correctly.${startsEmpty}`,
       button: {
         label: 'Add label…',
         does: {
@@ -311,7 +311,7 @@ interface Shortage {
   readonly field: 'reservations.memoryBytes' | 'reservations.nanoCpus' | null
   readonly wanted: number
   readonly free: number
-  /** A suggested reservation is rounded down to a multiple of this. */
+  /** When a lower reservation is suggested, it is rounded down to a multiple of this amount. */
   readonly step: number
   readonly format: (amount: number) => string
   /** The services that reserve this resource on the node, largest first. */
@@ -325,14 +325,14 @@ function shortageOf({ needs }: Service, { node, load }: Candidate): Shortage | u
     total: number,
     held: number,
     step: number,
-    shown: Shortage['format'],
+    format: Shortage['format'],
     getAmount: (needs: Service['needs']) => number,
   ): Shortage => ({
     field,
     wanted: getAmount(needs),
     free: total - held,
     step,
-    format: shown,
+    format,
     heldBy: (services) =>
       [...load.tasks]
         .flatMap(([id, count]) => {
@@ -373,10 +373,10 @@ function shortageOf({ needs }: Service, { node, load }: Candidate): Shortage | u
 }
 
 /** For example, `On this node, db reserves 3 GiB and cache 512 MiB. ` */
-function describeReservations(held: readonly Holder[], shown: Shortage['format']): string {
+function describeReservations(held: readonly Holder[], format: Shortage['format']): string {
   const named = held
     .slice(0, 3)
-    .map(({ name, amount }, index) => `${name}${index === 0 ? ' reserves' : ''} ${shown(amount)}`)
+    .map(({ name, amount }, index) => `${name}${index === 0 ? ' reserves' : ''} ${format(amount)}`)
   const more = held.length - named.length
   const items = more > 0 ? [...named, `${more} more services reserve the rest`] : named
   const last = items.pop()

@@ -2,7 +2,7 @@
 import type { Network } from '../model/network.ts'
 import { isJob, type Service, type ServiceHealth } from '../model/service.ts'
 
-/** A stack has the health of its worst service. */
+/** A stack's health is the health of its least healthy service, according to this order. */
 const worstFirst: readonly ServiceHealth[] = [
   'crashLooping',
   'degraded',
@@ -16,7 +16,7 @@ const worstFirst: readonly ServiceHealth[] = [
 ]
 
 export interface StackTotals {
-  /** Excludes jobs, whose tasks are expected to exit. */
+  /** The number of running tasks. Jobs are not counted, because their tasks are expected to exit. */
   readonly running: number
   readonly desired: number
   readonly health: ServiceHealth

@@ -17,7 +17,7 @@ export interface UnevenService {
  * Returns the replicated services that rebalancing would change. Services with the most tasks to move come first.
  * Skips services with a running or paused update, because rebalancing would replace that update.
  * Also skips services with placement preferences, because they can be uneven on purpose.
- * @param tasks the live tasks of all services
+ * @param tasks the active tasks of all services
  */
 export function unevenServices(
   nodes: Iterable<SwarmNode>,
@@ -76,12 +76,16 @@ export function spreadOf(
     .filter((each) => each.tasks > 0 || nodesWithCapacity.has(each.node))
     .sort((a, b) => b.tasks - a.tasks || a.node.hostname.localeCompare(b.node.hostname, 'en'))
   const mean = activeTasks.length / spread.length
-  // Exclude nodes that have fewer tasks than average but no capacity for more.
+  // Rebalancing cannot move tasks to a full node, so a full node counts only if it has tasks to give away.
   const adjustable = spread.filter((each) => each.tasks > mean || nodesWithCapacity.has(each.node))
   return { service, spread, moves: countMoves(adjustable.map((each) => each.tasks)) }
 }
 
-/** @param counts tasks per node, highest first. If they do not divide evenly, the fullest nodes keep one extra task. */
+/**
+ * Counts the tasks that must move to reach an even spread. If the tasks do not divide evenly, the busiest
+ * nodes each keep one extra task.
+ * @param counts tasks per node, highest first
+ */
 function countMoves(counts: readonly number[]): number {
   if (counts.length < 2) return 0
   const total = counts.reduce((sum, each) => sum + each, 0)

@@ -1,9 +1,11 @@
-// Paths on the computer that runs Swarmdeck. Paths in containers, on nodes, in repositories and in archives are always POSIX paths.
-// `platform` is a value of `process.platform`. The renderer omits it, because the browser may be on another computer.
+// Helpers for paths on the computer that runs Swarmdeck. They are not needed for paths in containers, on
+// nodes, in repositories or in archives, which are always POSIX paths.
+// `platform` is a value of `process.platform`. The UI omits it, because the UI may be running in a browser on
+// a different operating system.
 
 const WINDOWS_ABSOLUTE_PATH = /^(?:[A-Za-z]:[\\/]|[\\/]{2}[^\\/])/
 
-/** Without a platform, accepts the absolute paths of every system. */
+/** If `platform` is omitted, accepts both Windows and POSIX absolute paths. */
 export function isAbsoluteLocalPath(path: string, platform?: string): boolean {
   if (platform === 'win32') return WINDOWS_ABSOLUTE_PATH.test(path)
   return path.startsWith('/') || (platform === undefined && WINDOWS_ABSOLUTE_PATH.test(path))

@@ -25,16 +25,16 @@ const levelsByName: Readonly<Record<string, LogLevel>> = {
   trc: 'debug',
 }
 const names = Object.keys(levelsByName).join('|')
-/** `level=warn`, `"level":"error"`, `severity: INFO`. */
+/** Matches fields such as `level=warn`, `"level":"error"` and `severity: INFO`. */
 const labeledLevelPattern = new RegExp(`(?:level|lvl|severity)"?\\s*[=:]\\s*"?(${names})\\b`, 'i')
 /** An uppercase or bracketed level near the start of the line: `[error]`, `ERROR:`, `WARN `. */
 const bareLevelPattern = new RegExp(
   `(?:^|[\\s|\\]])(?:\\[(${names})\\]|(${names.toUpperCase()})(?=[\\s:\\]|]))`,
 )
 const bracketed = new RegExp(`\\[(${names})\\]`, 'i')
-/** `Error: no such file`, `warning: the disk is nearly full`. */
+/** Matches a level at the start of the line, as in `Error: no such file`. */
 const leadingLevelPattern = new RegExp(`^(${names}):\\s`, 'i')
-/** pino and bunyan write numbers: 10 trace … 60 fatal. */
+/** The pino and bunyan loggers write levels as numbers, from 10 (trace) to 60 (fatal). */
 const numericLevelPattern = /"level":\s*(\d0)\b/
 const MAX_SCAN_LENGTH = 160
 

@@ -1,5 +1,6 @@
 /**
- * The OSC escape code with which a shell reports its details to Swarmdeck at startup. Terminals do not display it.
- * The payload is separated by semicolons: marker, PID, start time, path, user, device and available shells.
+ * At startup, a shell reports its details to Swarmdeck in an OSC escape sequence with this code. Terminals do
+ * not display the sequence. Its fields are separated by semicolons: marker, PID, start time, path, user,
+ * device and available shells.
  */
 export const SHELL_HANDSHAKE_OSC = 777

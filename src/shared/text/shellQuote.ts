@@ -1,5 +1,5 @@
-// Quotes arguments in commands that users copy. Supports POSIX shells, and flags that the Docker CLI parses as
-// words or CSV.
+// Quotes arguments in the commands that Swarmdeck shows for copying. Besides POSIX shell quoting, some flag
+// values need their own quoting, because the Docker CLI splits them into words or CSV fields.
 
 /** Quotes an argument for a POSIX shell, unless it has no special characters. */
 export function shellQuote(word: string): string {
@@ -9,7 +9,7 @@ export function shellQuote(word: string): string {
 
 export const shellLine = (words: readonly string[]): string => words.map(shellQuote).join(' ')
 
-/** Joins arguments for a flag that the Docker CLI splits itself (`--entrypoint`), using double quotes. */
+/** Joins arguments into one value for a flag such as `--entrypoint`, which the Docker CLI splits again. */
 export function shlexJoin(words: readonly string[]): string {
   return words
     .map((word) =>

@@ -1,8 +1,8 @@
 // Splits a command line into words using POSIX quoting rules, without expanding anything.
 
 /**
- * With `asDocker`, follows the Docker CLI's rules for commands in stack files: a word starting with # begins a
- * comment, and a backslash in double quotes always escapes.
+ * If `asDocker` is set, uses the Docker CLI's rules for commands in stack files: a word starting with # begins a
+ * comment, and a backslash in double quotes escapes any character.
  * @returns the words, or an error message if the line is incomplete
  */
 export function shellWords(

@@ -3,7 +3,7 @@
 
 export interface TerminalLine {
   readonly text: string
-  /** Colored ranges as triples: start, end, and the ANSI color from 0 to 15. */
+  /** A flat list with three numbers per colored range: start offset, end offset, and ANSI color (0 to 15). */
   readonly colours: readonly number[]
 }
 
@@ -44,7 +44,7 @@ export function terminalLine(raw: string): TerminalLine {
   return { text, colours }
 }
 
-/** Applies a color sequence (SGR). RGB colors and palette colors beyond the first 16 count as no color. */
+/** Applies an ANSI color sequence (SGR). Only the 16 basic colors are supported. Others reset the color. */
 function applySgr(before: string, parameters: string): string {
   const codes = parameters.split(/[;:]/).map(Number)
   let color = before

@@ -50,7 +50,7 @@ const byteUnits: Readonly<Record<string, number>> = {
 
 /**
  * Parses sizes in binary units as the docker CLI does: `512m`, `1.5GiB`, `64MB`.
- * @returns bytes, or null
+ * @returns bytes, or null if invalid
  */
 export function parseBytes(text: string): number | null {
   const match = /^(\d+(?:\.\d+)?)\s*([kmgt]?)(?:i?b)?$/i.exec(text.trim())
@@ -73,7 +73,7 @@ export function formatPreciseBytes(bytes: number): string {
 
 /**
  * Parses cores such as `0.5` or `2`.
- * @returns nano-CPUs, or null
+ * @returns nano-CPUs, or null if invalid
  */
 export function parseCpus(text: string): number | null {
   const trimmed = text.trim()

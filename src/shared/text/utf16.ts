@@ -1,4 +1,5 @@
-// PowerShell and older editors save files as UTF-16. `docker stack deploy` detects this by the byte order mark.
+// PowerShell and older editors save files as UTF-16. `docker stack deploy` accepts such files if they start
+// with a byte order mark, so Swarmdeck does too.
 
 /** Returns null if there is no UTF-16 byte order mark or the contents are invalid. */
 export function decodeUtf16(bytes: Uint8Array): string | null {

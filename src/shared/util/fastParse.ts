@@ -1,16 +1,17 @@
-// Compiles only heavily used schemas. Compiled schemas parse faster, but compiling them all would slow startup.
+// Compiles a zod schema only once it turns out to be heavily used. Compiled schemas parse faster, but
+// compiling every schema up front would slow down startup.
 import { z } from 'zod'
 
 /** A schema is compiled once its total parse time exceeds this. */
 const COMPILE_AFTER_MS = 30
 /** Lists of this length or more indicate a large swarm, so the schema is compiled immediately. */
 const LONG_LIST_LENGTH = 500
-/** The first calls do not count toward the parse time, because schema initialization and app startup slow them down. */
+/** The first calls are slowed down by schema initialization and app startup, so their time is not counted. */
 const WARM_UP_CALLS = 10
 const usage = new WeakMap<z.ZodType, { calls: number; ms: number }>()
 const compiled = new WeakMap<z.ZodType, z.ZodType>()
 
-/** Like `schema.safeParse`. Do not use it in the renderer, which is not allowed to compile code. */
+/** Like `schema.safeParse`. Do not use it in the renderer, whose security policy forbids generated code. */
 export function fastParse<S extends z.ZodType>(schema: S, value: unknown): z.ZodSafeParseResult<z.output<S>>
 export function fastParse(schema: z.ZodType, value: unknown): z.ZodSafeParseResult<unknown> {
   if (!compiled.has(schema) && hasLongList(value)) compiled.set(schema, z.compile(schema))

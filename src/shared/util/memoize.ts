@@ -1,6 +1,9 @@
 // Cluster state is immutable, so values derived from it can be cached by object identity.
 
-/** Caches one result per first argument, and reuses it while the other arguments stay identical. */
+/**
+ * Caches the last result for each object passed as the first argument. The result is recomputed if any of the
+ * other arguments changes.
+ */
 export function memoize<First extends object, Others extends readonly unknown[], Result>(
   compute: (first: First, ...others: Others) => Result,
 ): (first: First, ...others: Others) => Result {

@@ -3,14 +3,14 @@ import { raceAgainst } from './raceAgainst.ts'
 
 const never = new Promise<never>(() => {})
 
-test('rejects waiting and later work once the failure occurs', async () => {
+test('rejects both pending and future calls once the failure promise rejects', async () => {
   const error = new Error('failed')
   const race = raceAgainst(Promise.reject(error))
   await expect(race(never)).rejects.toBe(error)
   await expect(race(never)).rejects.toBe(error)
 })
 
-test('does not subscribe to the failure for each result, which would keep the result in memory', async () => {
+test('does not add a handler to the failure promise for each call, which would leak memory', async () => {
   const failure = new Promise<never>(() => {})
   const subscribe = vi.spyOn(failure, 'then')
   const race = raceAgainst(failure)

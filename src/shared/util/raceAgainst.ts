@@ -1,6 +1,7 @@
 /**
- * Use this instead of `Promise.race([work, failure])` in a loop. `Promise.race` retains each result while `failure`
- * is pending, so every chunk of a stream would stay in memory until the stream ends.
+ * Returns a function that works like `Promise.race([work, failure])`, but does not leak memory in a loop.
+ * `Promise.race` retains every result for as long as `failure` is pending, so every chunk of a stream would
+ * stay in memory until the stream ends.
  */
 export function raceAgainst(failure: Promise<never>): <T>(work: Promise<T>) => Promise<T> {
   const waiting = new Set<(error: unknown) => void>()

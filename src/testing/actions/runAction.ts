@@ -1,4 +1,4 @@
-// Runs actions without starting Swarmdeck. The test supplies their dependencies (tools).
+// Runs actions without starting Swarmdeck. The test supplies the actions' dependencies, which are called tools.
 import { bindTools } from '../../main/core/actions/defineAction.ts'
 import type { ActionTools } from '../../main/core/actions/tools.ts'
 import { alwaysOnActions } from '../../main/features/alwaysOn/actions.ts'

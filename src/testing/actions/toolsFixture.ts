@@ -28,7 +28,7 @@ const unexpected = (what: string) => (): never => {
   throw new Error(`the test did not expect ${what}`)
 }
 
-/** Tools missing from `overrides` throw or do nothing. */
+/** Any dependency that `overrides` does not provide is a stub that throws or does nothing. */
 export function toolsWith(overrides: Partial<AllTools>): AllTools {
   const stacks: AllTools['stacks'] = overrides.stacks ?? {
     plans: new PendingPlans(),

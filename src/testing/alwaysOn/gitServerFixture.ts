@@ -1,4 +1,4 @@
-// For lab tests: serves a private Git repository over HTTP, at an address that the lab's nodes can reach.
+// Serves a private Git repository over HTTP, at an address that the nodes of the test swarm can reach.
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { labNet } from '../lab/labMachines.ts'
 
-/** @param login `USER:TOKEN` */
+/** @param credentials the credentials that clients must send, as `USER:TOKEN` */
 export async function startGitServer(login: string) {
   const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-served-'))
   const git = (...args: string[]): void =>

@@ -1,4 +1,5 @@
-// Runs a desktop app and an always-on host in one test process. SSH, Docker and outgoing HTTP are faked.
+// Runs two Swarmdeck instances in one test process: a desktop app and the always-on server that it connects
+// to. SSH, Docker and outgoing HTTP requests are faked.
 import { cpSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
@@ -89,13 +90,13 @@ export interface FakeLink {
   /** While this is set, requests and new connections fail. */
   error: AppError | null
   attempts: number
-  /** Called before the host gets a request, and again before its response is delivered. */
+  /** Called twice per request: before the server receives it, and before the desktop app gets the response. */
   intercept: (method: string, moment: 'before' | 'after') => unknown
 }
 
 export const lostConnection = new AppError('rpc.disconnected', 'The connection was lost.')
 
-/** Connects the desktop app to the always-on host. Connection tests report the same swarm ID in both instances. */
+/** Connects the desktop app to the always-on server, and makes both instances report the same swarm ID. */
 export async function attach(desktop: Instance, host: Instance): Promise<FakeLink> {
   const link: FakeLink = { error: null, attempts: 0, intercept: () => {} }
   const { handlers, context } = host.app

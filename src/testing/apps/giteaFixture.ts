@@ -9,7 +9,7 @@ import { vi } from 'vitest'
 
 export interface Gitea {
   readonly origin: string
-  /** Shared by all users. */
+  /** Every Gitea user has this password. */
   readonly password: string
   /** Returns a push URL that includes the user's credentials. */
   addressFor(user: string, repository: string): string

@@ -13,15 +13,15 @@ import { join } from 'node:path'
 import { proxyDraft } from '../../shared/apps/proxyService.ts'
 import { labInput } from '../lab/labMachines.ts'
 
-/** ACME directory URLs. */
+/** The ACME directory URLs of the test CAs that replace Let's Encrypt's staging and production servers. */
 export interface Authorities {
   readonly staging: string
   readonly trusted: string
-  /** The certificate of the authorities' HTTPS endpoints. */
+  /** The certificate that Traefik must trust to connect to the test CAs over HTTPS. */
   readonly certificate: string
 }
 
-/** Builds a local Traefik image. If `authorities` is null, its ACME requests go to a closed port. */
+/** Builds a Traefik image on node1. If `authorities` is null, Traefik's certificate requests always fail. */
 export function makeTraefikImage(program: string, authorities: Authorities | null): void {
   const { image } = proxyDraft({ node: 'node1', email: '', staging: true, redirect: true, domain: '' })
   const folder = mkdtempSync(join(tmpdir(), 'traefik-'))
@@ -49,14 +49,14 @@ exec /traefik "$@" ${resolver}.caServer=$server
     join(folder, 'Dockerfile'),
     'FROM registry.lab:5000/web:1.0\nCOPY root /\nCOPY traefik start authorities.pem /\nENTRYPOINT ["sh", "/start"]\n',
   )
-  // A dynamically linked binary needs at least its loader.
+  // The Traefik binary may be dynamically linked, so the dynamic loader is copied into the image too.
   const loader = '/lib64/ld-linux-x86-64.so.2'
   mkdirSync(join(folder, 'root', 'lib64'), { recursive: true })
   if (existsSync(loader)) writeFileSync(join(folder, 'root', loader), readFileSync(loader), { mode: 0o755 })
   const context = execFileSync('tar', ['-C', folder, '-c', '.'], { maxBuffer: 2 ** 30 })
   rmSync(folder, { recursive: true })
   labInput(context, 'exec', 'node1', 'docker', 'build', '-q', '-t', image, '-')
-  // Keep Docker from resolving the image on Docker Hub.
+  // Block Docker Hub, so that Docker uses the image that was just built instead of the official image.
   const names = '127.0.0.1 registry-1.docker.io auth.docker.io index.docker.io'
   labInput(`${names}\n`, 'exec', 'node1', 'tee', '-a', '/etc/hosts')
 }

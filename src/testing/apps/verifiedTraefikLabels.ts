@@ -1,4 +1,5 @@
-// Labels known to work with Traefik 3.7.9. Lab tests run them against Traefik, and unit tests use them as expected values.
+// Labels that are known to work with Traefik 3.7.9. Integration tests check them against a real Traefik, and
+// unit tests use them as expected values.
 export const verifiedTraefikLabels = {
   'traefik.enable': 'true',
   'traefik.http.routers.shop.rule': 'Host(`shop.example.com`)',

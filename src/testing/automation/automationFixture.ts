@@ -13,7 +13,7 @@ import type { AutomationDeps } from '../../main/features/automation/deps.ts'
 
 export const testCaller = { via: 'browser', user: 'ada' } as const
 
-/** The cluster's id is `c1`. Call this inside a test. */
+/** Sets up one cluster with the ID `c1`. Must be called inside a test, because it registers a cleanup hook. */
 export async function testAutomation(overrides: Partial<AutomationDeps> = {}) {
   const dataDir = mkdtempSync(join(tmpdir(), 'automation-'))
   const unused = (): Promise<never> => Promise.reject(new Error('Not used by these tests.'))
@@ -62,7 +62,10 @@ export async function testAutomation(overrides: Partial<AutomationDeps> = {}) {
     ruleStore,
     database: store.database,
     started,
-    /** Finishes the most recently started action. Resolves once the next action has started or the run is recorded. */
+    /**
+     * Finishes the most recently started action. Resolves after the rule has started its next action or, if there
+     * is none, has saved its result.
+     */
     finish: async (result: Partial<Operation> | Error = {}): Promise<void> => {
       pending.pop()?.(result)
       await new Promise((resolve) => setImmediate(resolve))

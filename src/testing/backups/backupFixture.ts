@@ -1,6 +1,6 @@
 import type { StoredBackup } from '../../main/features/backups/backupTypes.ts'
 
-/** A manual backup of the volume `uploads` on node4, in the swarm `swarm1` that is called `prod`. */
+/** Builds a sample backup of the volume `uploads` on node4, in the cluster `prod` (swarm ID `swarm1`). */
 export const backupAt = (createdAt: string, overrides: Partial<StoredBackup> = {}): StoredBackup => ({
   format: 1,
   kind: 'volume',

@@ -1,5 +1,7 @@
-// A fake S3 bucket on loopback that enforces real providers' restrictions. Like Cloudflare R2, it requires equal-sized upload parts.
-// With `versioned`, a delete only hides an object, as on Backblaze B2. With `locked`, it behaves like Amazon S3 with Object Lock.
+// A fake S3 bucket on loopback that enforces the restrictions of real providers:
+// - As on Cloudflare R2, all parts of an upload except the last must have the same size.
+// - If `versioned` is set, deleting an object only hides it, as on Backblaze B2.
+// - If `locked` is set, the bucket behaves like Amazon S3 with Object Lock.
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer, type IncomingMessage } from 'node:http'
@@ -31,7 +33,7 @@ export interface FakeBucket {
   readonly uploads: Map<string, Upload>
   /** The part sizes of each completed upload. */
   readonly completed: number[][]
-  /** Queued error responses. Each PUT request consumes one. */
+  /** Error responses to return for the next PUT requests, one response per request. */
   readonly failures: Reply[]
   readonly close: () => void
 }

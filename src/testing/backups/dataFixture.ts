@@ -12,7 +12,7 @@ import { otherMounts } from '../../main/features/backups/readDataInventory.ts'
 
 export const NFS_OPTIONS = { type: 'nfs', device: ':/srv', o: 'addr=nas' }
 
-/** @param mounts as in `data:/data`, `/srv:/docs` or `:/anonymous`, or in the format of the Docker API */
+/** @param mounts Docker API mount objects, or strings such as `data:/data`, `/srv:/docs` and `:/anonymous` */
 export function service(
   name: string,
   mounts: ReadonlyArray<string | object>,
@@ -59,7 +59,7 @@ export const volume = (
 })
 
 interface Conditions {
-  /** Extra tasks. A running task is already created for each running container. */
+  /** Tasks to add to those that are generated for the running containers in `volumes`. */
   readonly tasks?: readonly Task[]
   readonly down?: string
   /** A node that is ready, but whose volumes cannot be read. */

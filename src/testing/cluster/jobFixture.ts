@@ -1,4 +1,5 @@
-// Simulates a node in a temporary folder. The job scripts run in real shells, and only Docker is faked.
+// Simulates a node in a temporary folder, to test the background jobs that stop Docker, change its files and
+// start it again. The job scripts run in real shells, while Docker and systemd are faked.
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -24,7 +25,7 @@ if [ "$1" = stop ]; then [ ! -e "$FAKE/stop-fails" ] || exit 1; rm -f "$FAKE/eng
 if [ "$1" = start ]; then [ ! -e "$FAKE/start-fails" ] || exit 1; : >"$FAKE/engine"; fi
 exit 0
 `
-/** A fake Docker CLI. Each running container is a file that contains its task ID. */
+/** A fake Docker CLI. Each running container is represented by a file that contains the task ID. */
 const docker = `#!/bin/sh
 [ -e "$FAKE/engine" ] || exit 1
 case $3 in
@@ -37,13 +38,16 @@ case $3 in
     : >"$FAKE/containers/$4" ;;
 esac
 `
-/** Keeps the scripts from using the test host's real systemd. */
+/** A fake systemd-run that always fails, so that the scripts never use the real systemd of this computer. */
 const systemdRun = '#!/bin/sh\nexit 1\n'
 /** Replaces the shell functions that find the Docker daemon in /proc. */
 const fakeEngineFunctions =
   'is_engine() { [ -e "$FAKE/engine" ] && [ ! -e "$FAKE/stop-fails" ]; }; find_engine() { echo 1; }'
 
-/** A script that blocks until the file `go` exists or the test folder is deleted, so that a test can interrupt the job. */
+/**
+ * Returns a script that pauses the job, so that a test can interrupt it. The script continues with `then`
+ * once the file `go` exists or the test folder is deleted.
+ */
 export const blockingChange = (then: string): string =>
   `: >"$FAKE/reached"; while [ -d "$FAKE" ] && [ ! -e "$FAKE/go" ]; do sleep 0.05; done; ${then}`
 
@@ -56,7 +60,7 @@ export const waitForExit = (child: ChildProcess): Promise<void> =>
 type JobScripts = Pick<Job, 'change' | 'undo' | 'after' | 'trial'>
 export type FakeJobNode = ReturnType<typeof createFakeJobNode>
 
-/** Creates a running manager with an encrypted key. The argument is the shell command and its flags. */
+/** Creates a fake running manager with an encrypted TLS key. The argument is the shell to test, with its flags. */
 export function createFakeJobNode([program = 'sh', ...flags]: readonly string[] = []) {
   const baseDir = mkdtempSync(join(tmpdir(), 'swarmdeck-job-'))
   const root = join(baseDir, 'a docker root')
@@ -108,7 +112,7 @@ export function createFakeJobNode([program = 'sh', ...flags]: readonly string[] 
     calls: (): string[] =>
       existsSync(join(fake, 'calls')) ? readFileSync(join(fake, 'calls'), 'utf8').trim().split('\n') : [],
     runs: (): boolean => existsSync(join(fake, 'engine')),
-    /** Adds a running container. An empty `task` makes it standalone. */
+    /** Adds a running container. If `task` is empty, the container does not belong to a service. */
     contain: (name: string, task = ''): void => writeFileSync(join(fake, 'containers', name), task),
     /** The running containers. */
     containers: (): string[] => readdirSync(join(fake, 'containers')).sort(),
@@ -121,7 +125,7 @@ export function createFakeJobNode([program = 'sh', ...flags]: readonly string[] 
     run: async (job: JobScripts): Promise<void> => waitForExit(start(job)),
     /** Runs a script as Swarmdeck would, with `$dir` set. */
     shell,
-    /** Reads the status as Swarmdeck does, which also cleans up an interrupted job. */
+    /** Runs Swarmdeck's status script. As a side effect, that script cleans up after an interrupted job. */
     ask: (): JobStatus =>
       parseJobStatus(
         shell(statusScript.replace('sh "$dir/work"', `${[program, ...flags].join(' ')} "$dir/work"`)),
@@ -134,7 +138,7 @@ export function createFakeJobNode([program = 'sh', ...flags]: readonly string[] 
     workerId: (): string => readFileSync(at('swarmdeck.lock', 'who'), 'utf8').split(' ')[0] ?? '',
     close: (): void => {
       guard?.kill('SIGKILL')
-      // Kill the job. Otherwise it could wait for minutes for its change to be committed.
+      // Kill the job, which could otherwise wait several minutes for Swarmdeck to confirm the change.
       shell(
         `${processFunctions}\nwork=$(cat "$dir/worker" 2>/dev/null); ! lives "$work" || kill -KILL "\${work%% *}"`,
       )

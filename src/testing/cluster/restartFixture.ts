@@ -1,4 +1,4 @@
-// Fakes the script output of a node that restarts Docker.
+// Fakes the output of the scripts that Swarmdeck runs on a node to restart Docker.
 
 /** @param onStart called on each restart */
 export function fakeRestartOutput(script: string, onStart: () => void = () => {}): string {

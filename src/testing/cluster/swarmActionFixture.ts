@@ -10,14 +10,14 @@ import { fakeSwarm, type FakeSwarm, type FakeSwarmOptions } from '../engine/fake
 
 const { signal } = new AbortController()
 
-/** The fake is closed when the test ends. */
+/** Starts a fake swarm that is closed automatically when the test ends. */
 export async function createTestSwarm(options: FakeSwarmOptions = {}): Promise<FakeSwarm> {
   const fake = await fakeSwarm(options)
   onTestFinished(() => fake.close())
   return fake
 }
 
-/** By default, no key is saved and the connection's last swarm is swarm1. */
+/** A fake store of unlock keys. By default it is empty, and reports `swarm1` as the last connected swarm. */
 export const keysWith = (overrides: Partial<AllTools['unlockKeys']>): AllTools['unlockKeys'] => ({
   ...toolsWith({}).unlockKeys,
   forget: () => Promise.reject(new Error('unexpected call to forget')),
@@ -45,7 +45,7 @@ export const preview = (
 ): Promise<ActionPreview> =>
   previewAction(action.parse(input), { engine: swarm.engine, tools: toolsOf(overrides), signal })
 
-/** Runs the steps and collects every status update. */
+/** Runs the steps of an accepted action and returns all of their status updates. */
 export async function follow(
   swarm: FakeSwarm,
   accepted: AcceptedAction,

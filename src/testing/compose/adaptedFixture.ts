@@ -1,4 +1,4 @@
-// Test helpers for adapting single-host Compose files.
+// Helpers for testing how Compose files written for a single host are adapted to Swarm.
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'vitest'
@@ -13,7 +13,7 @@ const folder = join(import.meta.dirname, 'adaptCorpus')
 export const corpusNames = readdirSync(folder).map((file) => file.replace(/\.yml$/, ''))
 export const corpus = (name: string): string => readFileSync(join(folder, `${name}.yml`), 'utf8')
 
-/** Files that the corpus files refer to. */
+/** Files that the sample Compose files refer to. */
 const supportFiles: Texts = {
   '.env': 'TOKEN=s3cret\n',
   'base.env': 'A=1\n',
@@ -39,7 +39,7 @@ export const sourceOf = (texts: Texts, compose = ['compose.yml'], env: Texts = {
 export const withSupportFiles = (text: string): StackSource =>
   sourceOf({ 'compose.yml': text, ...supportFiles })
 
-/** @param source a string is used as compose.yml, together with the support files */
+/** @param source if this is a string, it becomes compose.yml and the `supportFiles` are added */
 export const adapt = (source: string | StackSource, choices: AdaptChoices = {}): AdaptResult =>
   adaptStack(typeof source === 'string' ? withSupportFiles(source) : source, 'shop', choices)
 

@@ -33,7 +33,7 @@ export function normalizeSpec(spec: unknown): unknown {
         Isolation: container['Isolation'] ?? 'default',
         StopGracePeriod: container['StopGracePeriod'] ?? 10 * SECOND_NS,
         Image: String(container['Image']).split('@')[0],
-        // Swarm does not store mount consistency.
+        // Swarm does not store a mount's Consistency field, so it is left out of the comparison.
         Mounts: mounts.map((mount: unknown) => (isTree(mount) ? { ...mount, Consistency: null } : mount)),
       },
       RestartPolicy: {

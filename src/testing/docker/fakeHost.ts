@@ -20,8 +20,8 @@ export interface FakeHost extends Host {
 }
 
 /**
- * @param options.run returns a script's result, which defaults to exit code 0 and no output. It may throw or wait
- *   for the signal. If omitted, the host has no shell.
+ * @param options.run handles each script. The result defaults to exit code 0 and no output. The function may
+ *   also throw, or wait until the signal aborts. If it is omitted, the host has no shell.
  * @param options.engine an engine, or an error to throw instead. Defaults to a `docker.notFound` error.
  */
 export function fakeHost(options: {

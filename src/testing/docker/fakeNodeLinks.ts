@@ -1,4 +1,4 @@
-// A fake NodeLinks that returns the given hosts and saves nothing.
+// Fakes the connections to a cluster's nodes. It returns the hosts that the test provides and saves nothing.
 import { AppError } from '../../shared/errors.ts'
 import type { NodeLink } from '../../shared/model/nodeLink.ts'
 import type { Host } from '../../main/core/hosts/host.ts'

@@ -8,7 +8,8 @@ import { openHost } from '../../main/core/hosts/openHost.ts'
 export const localDeps = (folder: string): TransportDeps => ({
   homeDir: folder,
   env: { PATH: process.env['PATH'] },
-  // Pretend that macOS is Linux. Tests run node commands in the local shell, and Swarmdeck allows that only on Linux.
+  // Report macOS as Linux. Tests use this computer as a swarm node, and Swarmdeck runs commands on a local
+  // node only if it runs Linux.
   platform: process.platform === 'darwin' ? 'linux' : process.platform,
   dataDir: folder,
   log: () => {},

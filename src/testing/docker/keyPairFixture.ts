@@ -7,8 +7,9 @@ interface KeyPair {
 }
 
 /**
- * Generates an ed25519 or ECDSA P-256 pair in OpenSSH format, encrypted if a passphrase is given. About one in 150
- * ed25519 keys from ssh2 1.17.0 is unreadable, even by ssh2, so each key is parsed before it is returned.
+ * Generates an ed25519 or ECDSA P-256 key pair in OpenSSH format. A passphrase encrypts only ed25519 keys.
+ * About one in 150 ed25519 keys that ssh2 1.17.0 generates is unreadable, even by ssh2, so this retries
+ * until the key can be parsed.
  */
 export function keyPair(type: 'ed25519' | 'ecdsa' = 'ed25519', passphrase?: string): KeyPair {
   for (;;) {

@@ -17,12 +17,12 @@ export interface SshServer {
 }
 
 /**
- * @param options.keys types of host keys, the preferred one first
+ * @param options.keys the types of host keys to offer, in order of preference
  * @param options.login accepts or rejects each authentication attempt
- * @param options.engine serves forwarded sockets. If omitted, forwarding is refused.
- * @param options.socket the engine's socket path. If omitted, any path works.
- * @param options.command handles each command. The start confirmation, output and exit code are sent in a single
- *   write, because a busy client can receive them all at once.
+ * @param options.engine the fake Docker daemon behind forwarded sockets. If omitted, forwarding is refused.
+ * @param options.socket the daemon's socket path. If omitted, any path works.
+ * @param options.command handles each command. The start confirmation, output and exit code are sent in a
+ *   single write, to simulate a busy client that receives them all at once.
  */
 export async function startSshServer(options: {
   keys?: ReadonlyArray<'ed25519' | 'ecdsa'>
@@ -32,7 +32,7 @@ export async function startSshServer(options: {
   command?: (line: string) => { readonly stdout: string; readonly stderr: string; readonly status: number }
   /** The number of sessions to reject before accepting one. */
   refused?: number
-  /** Makes this server a jump host for one loopback port. */
+  /** If set, the server acts as a jump host that forwards connections only to this loopback port. */
   forwardPort?: number
 }): Promise<SshServer> {
   const pairs = (options.keys ?? ['ed25519']).map((type) => keyPair(type))
@@ -103,7 +103,7 @@ export async function startSshServer(options: {
 export const getKeyFingerprint = (line = ''): string =>
   parseHostKey(Buffer.from(line.split(' ')[1] ?? '', 'base64')).fingerprint
 
-/** Builds an endpoint for the test server, pinned to its first host key if `hostKeys` is given. */
+/** Builds an endpoint for the test server. If `hostKeys` is given, the endpoint trusts the first key. */
 export const endpointAt = (
   { port, hostKeys }: { readonly port: number; readonly hostKeys?: readonly string[] },
   overrides: Partial<Extract<EndpointInput, { kind: 'ssh' }>> = {},

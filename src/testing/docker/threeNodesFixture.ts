@@ -24,14 +24,14 @@ export const id = 'c1'
 export const ssh = (overrides: object): Endpoint =>
   endpoint.parse({ kind: 'ssh', auth: { kind: 'password' }, ...overrides })
 const manager = ssh({ host: '10.0.0.11', user: 'ops' })
-/** A custom endpoint for n3 that cannot be derived from the cluster connection. */
+/** SSH settings for node n3, with a different host, user and password than the cluster connection. */
 export const customEndpoint = ssh({
   host: 'nat',
   user: 'root',
   auth: { kind: 'password', password: 'own secret' },
 })
 
-/** Builds a cluster state with these nodes, as reported by n1. */
+/** Builds a cluster state with the given nodes. Swarmdeck is connected to the manager n1. */
 export function createClusterState(...names: string[]): ClusterState {
   const nodes = names.map((name) =>
     sampleNode({ id: name, hostname: `node${name.slice(1)}`, address: `10.0.0.1${name.slice(1)}` }),
@@ -44,7 +44,7 @@ export function createClusterState(...names: string[]): ClusterState {
   }
 }
 
-/** Tests can change the mutable fields. Changes apply on the next read or after `notifyChange`. */
+/** Tests can change the mutable fields at any time, and can call `notifyChange` to trigger the listeners. */
 export interface ThreeNodes {
   readonly links: AllNodeLinks
   readonly store: Store

@@ -1,4 +1,5 @@
-// A fake Docker Engine API server for unit tests. It records every request and returns responses that the test defines.
+// A fake Docker Engine API server for unit tests. It records every request and returns the responses that the
+// test defines.
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer, type IncomingHttpHeaders, type IncomingMessage, type ServerResponse } from 'node:http'
@@ -34,8 +35,8 @@ export interface FakeResponse {
 }
 
 /**
- * Returns undefined to pass the request to the next handler. Validation errors thrown by the demo engine's helpers
- * become error responses. Any other exception fails the test run.
+ * A handler can return undefined to pass the request on to the next handler. If it throws a `DockerApiError`,
+ * the client gets an error response. Any other exception fails the test run.
  */
 export type FakeHandler = (
   request: FakeRequest,
@@ -65,7 +66,10 @@ export const engineAt = (socketPath: string, apiVersion = '1.45', engineVersion 
   engineVersion,
 })
 
-/** A request goes to `intercept`, then to the stubs, then to the default handler. If none responds, it gets a 404. */
+/**
+ * Offers each request to `intercept`, then to the stubs, and then to the handler given to the constructor.
+ * If none of them handles the request, the response is a 404.
+ */
 export class FakeEngine {
   readonly socketPath = toSocketPath(
     join(tmpdir(), `engine-${randomBytes(8).toString('hex')}.sock`),
@@ -89,7 +93,7 @@ export class FakeEngine {
     return this
   }
 
-  /** Sets the response for one path. Pass a promise to delay it. */
+  /** Sets the response for one path. Pass a promise to delay the response. */
   stub(path: string, response: ReturnType<FakeHandler>): void {
     this.#stubs.set(path, response)
   }
@@ -114,7 +118,7 @@ export class FakeEngine {
     for (const stream of this.#eventStreams) stream.write(`${JSON.stringify(event)}\n`)
   }
 
-  /** Breaks the event streams, as an engine restart does. */
+  /** Drops all `/events` connections, as a restart of Docker would. */
   dropStreams(): void {
     for (const stream of this.#eventStreams) stream.destroy()
   }

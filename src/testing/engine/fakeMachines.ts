@@ -1,4 +1,4 @@
-// Several machines with a fake engine each, for tests of swarm setup.
+// Simulates several servers for tests of swarm setup. Each server has its own fake Docker daemon.
 import Dockerode from 'dockerode'
 import { AppError } from '../../shared/errors.ts'
 import type { Host, ShellOptions } from '../../main/core/hosts/host.ts'
@@ -9,9 +9,9 @@ const senderHeader = 'x-sender'
 
 export class FakeMachines {
   readonly #api = new MachinesApi()
-  /** The writes that reached any engine, in order, as `machine METHOD /path`. */
+  /** The write requests that the servers received, in order. For example, `m1 POST /swarm/init`. */
   readonly changes: string[] = []
-  /** Called with `machine METHOD /path` before each request is handled. */
+  /** Called before each request is handled, with a description such as `m1 GET /info`. */
   onRequest: (request: string) => void = () => {}
   /**
    * Simulated clients, keyed by their `x-sender` header. Each function returns whether that client is still
@@ -34,7 +34,7 @@ export class FakeMachines {
     return this.#api.machine(name)
   }
 
-  /** @param alive whether the client process is still running */
+  /** @param alive a test can return false from this function to simulate a crash of Swarmdeck */
   host(name: string, alive: () => boolean = () => true): Host {
     const machine = this.machine(name)
     const fake = this.#engines.get(name)
@@ -69,7 +69,7 @@ export class FakeMachines {
     }
   }
 
-  /** The contents of this machine's swarm. Nodes are formatted as `m1 manager` or `m4 worker drain zone=b`. */
+  /** Lists the objects in this server's swarm. Nodes look like `m1 manager` or `m4 worker drain zone=b`. */
   describeSwarm(name: string): { nodes: string[]; networks: string[]; services: string[] } {
     const { swarm } = this.machine(name)
     if (swarm === null) return { nodes: [], networks: [], services: [] }
@@ -116,7 +116,7 @@ export class FakeMachines {
   }
 
   #respond(machine: FakeMachine, { method, path, query, headers, body }: FakeRequest): FakeResponse {
-    // A simulated crash does not stop the client's code, so drop its requests here.
+    // After a simulated crash, the client's code actually keeps running, so its requests must be dropped.
     if (this.#senders.get(String(headers[senderHeader]))?.() === false) return { disconnect: true }
     const line = `${method} ${path}`
     this.onRequest(`${machine.name} ${line}`)

@@ -1,4 +1,5 @@
-// A fake engine that stores swarm objects. It schedules nothing, so a test can hold the swarm in any intermediate state.
+// A fake Docker daemon that stores swarm objects. It does not schedule tasks, so a test can hold the swarm in
+// any intermediate state.
 // Use the demo engine if tasks should start and stop automatically.
 import { z } from 'zod'
 import { readFilters } from '../../demo/http/filters.ts'
@@ -153,7 +154,7 @@ export class FakeSwarm extends FakeEngine {
   }
 
   #listTasks(query: URLSearchParams): RawTaskObject[] {
-    // These tasks have no spec, so all of them count as up to date.
+    // The `_up-to-date` filter is accepted but ignored, because the fake tasks have no spec to compare.
     const filters = readFilters(query.get('filters'), ['service', 'node', 'desired-state', '_up-to-date'])
     return this.tasks.filter(
       (task) =>

@@ -1,4 +1,4 @@
-// The part of the Engine API that swarm setup uses, for several engines that join and leave swarms.
+// Fakes the Docker API endpoints that swarm setup uses, for several servers that can join and leave swarms.
 import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
 import { readFilters } from '../../demo/http/filters.ts'
@@ -35,15 +35,15 @@ export interface FakeMachine {
   state: 'inactive' | 'active' | 'pending' | 'error' | 'locked'
   nodeId: string | null
   swarm: SharedSwarm | null
-  /** The ID for a swarm that this engine creates through the API. Random by default. */
+  /** The swarm ID to assign when this server runs `swarm init`. Random by default. */
   newSwarmId?: string
-  /** Simulates a power loss: nothing responds. */
+  /** Simulates a power loss, so that neither SSH nor Docker responds. */
   dead: boolean
   /** Replaces the response to the next matching request. If `after` is true, the request still takes effect. */
   fault: { readonly path: RegExp; readonly response: FakeResponse; readonly after?: boolean } | null
-  /** How many of the next overlay probes from this machine get no response. */
+  /** The number of upcoming overlay network tests from this server that should fail. */
   overlayFailures: number
-  /** Simulates a machine that did not discover its peers when it joined. Overlay traffic fails in both directions. */
+  /** Simulates a server that did not discover the other nodes when it joined, so all its overlay traffic fails. */
   isolated: boolean
   /** Simulates the Docker bug that prevents a node from creating overlay networks. */
   lacksOverlays: boolean
@@ -88,7 +88,7 @@ export class MachinesApi {
     return machine
   }
 
-  /** @throws Refusal */
+  /** Returns the response body. Throws a `DockerApiError` if Docker would respond with an error. */
   respond(
     machine: FakeMachine,
     method: string,
@@ -368,7 +368,7 @@ export class MachinesApi {
     return {}
   }
 
-  /** A worker lists only its local networks, which here is just the ingress network. */
+  /** As in Docker, a worker lists only the networks that it uses. In this fake, that is just `ingress`. */
   #networks(machine: FakeMachine, id: string | undefined, query: URLSearchParams): unknown {
     const isManager = machine.swarm?.nodes.get(machine.nodeId ?? '')?.role === 'manager'
     const created = isManager ? [...this.#swarm(machine).networks.values()] : []

@@ -1,4 +1,5 @@
-// Swarm objects in the Engine API's format. The specs contain unknown fields, which updates must preserve.
+// Sample swarm objects in the Docker API's format. The specs include fields that Swarmdeck does not know, so
+// that tests can check that updates preserve them.
 
 export interface RawNodeObject {
   ID: string

@@ -1,5 +1,5 @@
-// The child process of `killDuringStep`. It starts the action in its JSON argument, prints a line when the
-// given step is running, and waits to be killed.
+// The child process that `killDuringStep` starts. Its JSON argument names an action and a step. It starts the
+// action, prints a line once that step is running, and then waits to be killed.
 import { join } from 'node:path'
 import { z } from 'zod'
 import type { FreshLab } from '../../../e2e/lab/freshLab.ts'
@@ -13,7 +13,7 @@ const options = z
     address: z.string(),
     hostKey: z.string(),
     action,
-    /** Zero-based. */
+    /** The zero-based index of the step to wait for. */
     step: z.number().int(),
   })
   .parse(JSON.parse(process.argv[2] ?? ''))

@@ -1,4 +1,5 @@
-// Run as a child process with a home folder and an action. Sends itself SIGKILL while the action loads a backup.
+// A child process that simulates a crash during a restore. Its arguments are a home folder and an action. It
+// starts the action, and kills itself with SIGKILL while the backup is being loaded.
 import { action } from '../../shared/actions/index.ts'
 import { keychain } from '../appFixture.ts'
 import { labApp } from './labApp.ts'

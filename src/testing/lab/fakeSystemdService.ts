@@ -1,4 +1,4 @@
-// Shell scripts that simulate Swarmdeck's systemd service on a lab host, which has no systemd.
+// The test servers have no systemd, so these shell scripts simulate Swarmdeck's systemd service.
 
 /**
  * Writes the service's files and starts its process.

@@ -9,7 +9,7 @@ import type { ActionInput } from '../../shared/actions/index.ts'
  * Resolves once the process is dead.
  *
  * @param step the index of the step during which the process is killed
- * @param beforeKill delays the kill until a condition holds
+ * @param beforeKill is awaited after the step has started and before the process is killed
  */
 export async function killDuringStep(
   lab: FreshLab,

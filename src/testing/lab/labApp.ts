@@ -1,4 +1,4 @@
-// The complete app connected to the shared lab swarm, with helpers that wait for operations.
+// Runs the complete app against the shared test swarm, with helpers that wait for operations.
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { endpoint as endpointSchema, type EndpointInput } from '../../shared/model/connection.ts'
@@ -44,7 +44,7 @@ export const labApp = (
   )
 
 /**
- * Like `labApp`, for any endpoint.
+ * Like `labApp`, but connects to the given endpoint.
  * @param keys the host keys to trust
  */
 export async function connectTestApp(
@@ -59,7 +59,7 @@ export async function connectTestApp(
     await app.handlers.connections.trustHostKey({ ...key, remember: 'app' }, context)
   }
   const endpoint = endpointSchema.parse(endpointOf())
-  // A reopened home folder already has the connection.
+  // If the test reuses a home folder, the connection has already been saved there.
   const saved = (await app.handlers.connections.list(undefined, context)).find(({ name }) => name === 'lab')
   const { id: connectionId } =
     saved ?? (await app.handlers.connections.add({ name: 'lab', readOnly: false, endpoint }, context))
@@ -102,7 +102,7 @@ export async function connectTestApp(
   }
 }
 
-/** An operation's steps and log, for the message of a failed expectation. */
+/** Formats an operation's steps and log, so that a failed assertion can show what happened. */
 export const formatOperation = ({ steps, log }: Operation): string =>
   [
     ...steps.map((each) => `${each.state} ${each.title}: ${each.detail}`),

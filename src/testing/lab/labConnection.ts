@@ -1,4 +1,5 @@
-// A Docker connection to the lab's first manager, and the Docker CLI on that node to compare results with.
+// Connects to the first manager of the test swarm. Tests can also run the Docker CLI on that node to verify
+// their results.
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { mkdtempSync, readFileSync } from 'node:fs'

@@ -1,4 +1,5 @@
-// The complete app on a dedicated lab. It can connect to any node, and restart with the same data folder.
+// Runs the complete app against a test swarm that is not shared with other test files. The app can connect to
+// any node, and can be restarted with the same data folder.
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -16,7 +17,7 @@ export interface LabInstance {
   readonly app: App
   readonly context: HandlerContext
   readonly logged: readonly string[]
-  /** Returns the ID of a saved connection to the node, and trusts the host keys of all running nodes. */
+  /** Trusts the host keys of all running nodes, saves a connection to the given node, and returns its ID. */
   connect(node: string): Promise<string>
   preview(connectionId: string, input: ActionInput): ReturnType<App['handlers']['actions']['preview']>
   run(connectionId: string, input: ActionInput): Promise<Operation>
@@ -46,7 +47,7 @@ export async function startLabInstance(
       await connections.trustHostKey(key, context)
     }
   }
-  // Retry while the connection is being restored, as a user would. These tests restart Docker often.
+  // These tests restart Docker often, which drops the connection. Retry until it is back, as a user would.
   const run = async (connectionId: string, input: ActionInput): Promise<Operation> => {
     const deadline = Date.now() + 150_000
     for (;;) {
@@ -92,7 +93,7 @@ export async function startLabInstance(
   }
 }
 
-/** Matches an operation while a step with this title is running. */
+/** Returns a predicate that is true while the operation is running a step with a matching title. */
 export const atStep =
   (title: RegExp) =>
   ({ steps }: Operation): boolean =>

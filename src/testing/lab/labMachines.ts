@@ -1,4 +1,4 @@
-// Endpoints and host keys of the shared lab's hosts, and wrappers for lab.sh.
+// SSH endpoints and host keys for the nodes of the shared test swarm, and helpers that run e2e/lab/lab.sh.
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -37,7 +37,7 @@ export function tryOn(node: number, ...args: string[]): string {
 
 type SshOverrides = Partial<Extract<EndpointInput, { kind: 'ssh' }>>
 
-/** Logs in as root with the lab's key by default. */
+/** Builds an SSH endpoint for a test node. By default, it logs in as root with the test swarm's SSH key. */
 export function sshTo(node: number, overrides: SshOverrides = {}): SshEndpoint {
   const parsed = endpoint.parse({
     kind: 'ssh',
@@ -56,7 +56,7 @@ export function hostKeyOfNode(node: number): string {
   return `${type} ${base64}`
 }
 
-/** A fresh home and data folder in which the keys of these nodes are trusted. */
+/** Creates connection dependencies with a new home folder, and trusts the host keys of the given nodes. */
 export async function labDeps(trusted: readonly number[] = [1, 2, 3]): Promise<TransportDeps> {
   const deps = localDeps(mkdtempSync(join(tmpdir(), 'swarmdeck-lab-')))
   for (const node of trusted)

@@ -1,4 +1,4 @@
-// Runs the setup's server probes and suggested fixes on lab hosts.
+// Runs the setup wizard's server checks, and the fixes that they suggest, on real test servers.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -13,7 +13,7 @@ import type { ProbeServer } from '../../main/features/nodes/network/probeServers
 
 const neverAborted = new AbortController().signal
 
-/** Keeps its SSH connections open until `close`. */
+/** SSH connections stay open until the test calls `close`. */
 export class LabProbes {
   readonly #lab: FreshLab
   readonly #folder = mkdtempSync(join(tmpdir(), 'swarmdeck-probe-'))
@@ -26,7 +26,7 @@ export class LabProbes {
 
   /**
    * @param user `root` uses the lab's key. `guest` is not in the docker group and has no sudo.
-   * @param hostKeyNode the node whose host key is pinned
+   * @param hostKeyNode the node whose host key is expected. Pass another node to simulate a changed key.
    */
   host(node: string, user: 'root' | 'guest' = 'root', hostKeyNode = node): Host {
     const endpoint = { ...this.#lab.ssh(node), user, hostKey: this.#lab.fingerprint(hostKeyNode) }
@@ -56,7 +56,7 @@ export class LabProbes {
     return { machineId: node, state: 'done', step: '', at: null, facts, findings: [...findings] }
   }
 
-  /** Runs the commands as root in one shell that stops at the first failure, and returns the output. */
+  /** Runs a suggested fix as root and returns its output. Stops at the first command that fails. */
   async run(remedy: Remedy | undefined): Promise<string> {
     if (remedy?.runnable !== true) throw new Error(`The fix is not runnable: ${JSON.stringify(remedy)}`)
     const shell = await this.host(remedy.machineId).shell(neverAborted)
@@ -80,7 +80,7 @@ export class LabProbes {
     }
   }
 
-  /** Returns the final result for each source, target and port. */
+  /** Tests the connectivity between the servers. Returns the final result for each source, target and port. */
   async reach(
     machines: readonly ProbeServer[],
     onProbe: (probe: ReachProbe) => void = () => {},

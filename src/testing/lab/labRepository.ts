@@ -56,7 +56,7 @@ export function labRepository(
     write: (page) =>
       commit(page, {
         'page.txt': page,
-        // httpd ignores SIGTERM, so each stop would take the whole grace period.
+        // httpd ignores SIGTERM. Without STOPSIGNAL, stopping a task would take the whole grace period.
         Dockerfile:
           'FROM registry.lab:5000/web:1.0\nCOPY page.txt /www/page.txt\nEXPOSE 80\nSTOPSIGNAL SIGKILL\n',
       }),

@@ -1,10 +1,10 @@
-// Deploys and removes stacks with the Docker CLI on the lab's first manager.
+// Deploys and removes stacks with the Docker CLI on the first manager of the test swarm.
 import { expect } from 'vitest'
 import { labScript, tryOn } from './labMachines.ts'
 import { dockerOn } from './labApp.ts'
 import { eventually } from './eventually.ts'
 
-/** Resolves once the stack's last network is gone, because only then can its name be reused. */
+/** Waits until Docker has removed all the stack's networks. Before that, the stack name cannot be reused. */
 export async function removeStack(stack: string): Promise<void> {
   await eventually(() => {
     tryOn(1, 'docker', 'stack', 'rm', stack)

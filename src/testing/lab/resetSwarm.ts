@@ -1,4 +1,4 @@
-// Resets the shared swarm before each lab test file, in case the previous file left it broken.
+// Resets the shared test swarm before each test file, in case the previous file left the swarm broken.
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { beforeAll } from 'vitest'

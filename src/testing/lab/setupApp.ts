@@ -1,4 +1,4 @@
-// The setup feature with its real dependencies, for tests on lab hosts.
+// Runs swarm setup with its real dependencies, for tests against real servers.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -90,7 +90,7 @@ export async function startSetupInstance(
 export const freshFolder = (): string => mkdtempSync(join(tmpdir(), 'swarmdeck-setup-'))
 export const removeFolder = (folder: string): void => rmSync(folder, { recursive: true, force: true })
 
-/** Creates and checks a setup draft. The first `managers` nodes become managers. */
+/** Creates a setup draft and runs its server checks. `managers` is how many of the nodes become managers. */
 export const labDraft = (
   instance: SetupApp,
   lab: FreshLab,
@@ -103,7 +103,7 @@ export const labDraft = (
     id: node,
     way: { kind: 'own' as const, endpoint: lab.ssh(node) },
   }))
-  // This lab image has sh, nc and httpd.
+  // The network test needs an image with sh, nc and httpd. This one comes from the local test registry.
   const defaults = { machines, verifyImage: 'registry.lab:5000/web:1.0' }
   return createCheckedDraft(instance, nodes, managers, { ...defaults, ...overrides }, connectionId)
 }

@@ -25,7 +25,7 @@ export const inVm = (...args: string[]): string =>
       'StrictHostKeyChecking=no',
       '-o',
       'UserKnownHostsFile=/dev/null',
-      // A handshake takes seconds on the emulated machine, so all commands share one connection.
+      // An SSH handshake takes seconds on the emulated VM, so all commands share one connection.
       ...['ControlMaster=auto', `ControlPath=${join(folder, 'ssh.sock')}`, 'ControlPersist=60'].flatMap(
         (option) => ['-o', option],
       ),
@@ -75,7 +75,7 @@ export async function vmApp(deps: Partial<AppDeps> = {}): Promise<LabApp> {
   const { connectionId, context, app } = lab
   // SSH handshakes are slow under emulation, so open all node connections before the tests start.
   await eventually(async () => {
-    // This request loads the cluster state, which the node connections need.
+    // The result is unused. The request makes the app load the node list, which it needs to connect to the nodes.
     await app.handlers.volumes.image({ connectionId }, context)
     const links = await app.handlers.nodes.testLink({ connectionId }, context)
     const failed = links.find(({ state }) => state.state !== 'ready')
@@ -85,13 +85,10 @@ export async function vmApp(deps: Partial<AppDeps> = {}): Promise<LabApp> {
   return lab
 }
 
-/** The folder that `addExport` uses. It is outside the NFSv4 root export, so its exports require NFSv3. */
+/** `addExport` creates its exports here. The folder is outside the NFSv4 root, so clients must use NFSv3. */
 const EXTRA_EXPORTS = '/srv/extra'
 
-/**
- * Exports a new, empty file system of 32 MiB until the next `cleanVm`.
- * @returns its path
- */
+/** Creates an empty 32 MiB NFS export and returns its path. `cleanVm` removes the export. */
 export function addExport(name: string, options: string): string {
   const path = `${EXTRA_EXPORTS}/${name}`
   const fsid = randomInt(100, 1_000_000)
@@ -114,7 +111,10 @@ export function resetServers(): void {
   inVm('sh', '-c', script.join('; '))
 }
 
-/** Skips the cleanup if Docker's folders are already empty, because starting the Docker CLI takes seconds in the VM. */
+/**
+ * Removes a node's containers and volumes, and prints any that remain. It checks Docker's folders first,
+ * because starting the Docker CLI takes seconds in the VM.
+ */
 const CLEAN_NODE_SCRIPT = [
   'cd /var/lib/docker',
   'left() { find containers volumes -mindepth 1 -maxdepth 1 -type d -printf "%f "; }',
@@ -123,7 +123,10 @@ const CLEAN_NODE_SCRIPT = [
   'left',
 ].join('; ')
 
-/** Removes everything that a test created. Opens the firewall first, because a hung share blocks Docker. */
+/**
+ * Removes everything that a test created. The firewall rules are removed first, because Docker hangs while a
+ * mounted share is unreachable.
+ */
 export async function cleanVm(): Promise<void> {
   inVm('iptables', '-F', 'INPUT')
   onNode(1, 'docker service ls -q | xargs -r docker service rm')

@@ -34,7 +34,7 @@ export const run = (
     tools: toolsWith({ clusterState: async () => swarm.tools.state(), ...tools }),
     signal: never,
   })
-/** Returns the last update. `onUpdate` can stop the operation. */
+/** Runs the action's steps and returns the final status. `onUpdate` can call `stop` to abort the action. */
 export async function runSteps(
   swarm: Pick<FakeSwarm, 'tools'>,
   { follow }: AcceptedAction,
@@ -53,7 +53,7 @@ export async function runSteps(
 export const stepStates = ({ steps }: StepStatus): string[] =>
   steps.map(({ state, title }) => `${state}: ${title}`)
 
-/** A node whose Docker daemon reports being in the swarm until it is told to leave. */
+/** Creates a fake node that reports being a swarm member until it receives `POST /swarm/leave`. */
 export async function fakeNodeHost(nodeId: string, onLeave: () => void, isManager = false) {
   let isMember = true
   const own = await startFakeSwarm({ nodes: [] })

@@ -1,4 +1,5 @@
-// For secret leak tests: runs the whole app against a fake engine and captures all of its output.
+// Runs the whole app against a fake Docker daemon and captures all output, so that tests can check for leaked
+// secrets.
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { HandlerContext } from '../../shared/contract/index.ts'

@@ -1,4 +1,5 @@
-// A fake backend for one setup. It applies choices, streams every change, and validates responses against the contract.
+// A fake backend for the setup wizard. It saves the user's choices, streams every change back to the UI, and
+// validates its responses against the contract.
 import { contract, type Client } from '../../shared/contract/index.ts'
 import type { AppError } from '../../shared/errors.ts'
 import type { Operation } from '../../shared/model/operation.ts'
@@ -17,7 +18,7 @@ export interface FakeSetupBackend {
   readonly updateSetup: (changes: Partial<Setup>) => void
   /** Simulates the start or progress of an operation. */
   readonly emitOperation: (operation: Operation) => void
-  /** Fails the setup stream. */
+  /** Makes the `setup.watch` stream fail with the given error. */
   readonly failStream: (error: AppError) => void
 }
 

@@ -29,13 +29,16 @@ export interface Call {
   readonly input: unknown
 }
 
-/** Handlers by method name, such as `swarm.details`. If a stream handler returns an array, the stream stays open. */
+/**
+ * Handlers keyed by method name, such as `swarm.details`. A stream handler can return an array, in which case
+ * the stream sends those items and then stays open.
+ */
 export type FakeHandlers = Readonly<Record<string, (input: never, signal: AbortSignal) => unknown>>
 
 export interface RenderClusterOptions {
   readonly answers?: FakeHandlers
   readonly snapshot?: Partial<ClusterSnapshot>
-  /** Renders as in the desktop app. The handlers then also serve `desktop.*`. */
+  /** Renders the page as the desktop app would. The test can then also provide `desktop.*` handlers. */
   readonly isDesktop?: boolean
 }
 
@@ -76,7 +79,7 @@ export function renderCluster(
   page: ReactNode,
   { answers = {}, snapshot: overrides = {}, isDesktop = false }: RenderClusterOptions = {},
 ): RenderedCluster {
-  // Notifications live outside React, so they would leak between tests.
+  // Mantine stores notifications globally, so clear any that an earlier test left behind.
   notifications.clean()
   const calls: Call[] = []
   const operationQueue = queue<{ reset: boolean; operations: Operation[]; removed: string[] }>()
@@ -155,7 +158,7 @@ export function renderCluster(
       async *listen(name, method, input, signal) {
         const response = respond(name, method.input.parse(input), signal ?? new AbortController().signal)
         for await (const item of isIterable(response) ? response : []) yield method.output.parse(item)
-        // If the handler returned an array or nothing, keep the stream open. A generator ends the stream when it finishes.
+        // Keep the stream open if the handler returned an array or nothing. To end a stream, use a generator.
         if (response === undefined || Array.isArray(response)) await new Promise(() => {})
       },
     },
@@ -237,10 +240,10 @@ function queue<T>() {
   }
 }
 
-// jsdom has no canvas, which axe uses to detect icon fonts.
+// axe uses a canvas to detect icon fonts. jsdom does not implement canvas, so it is stubbed.
 Object.defineProperty(HTMLCanvasElement.prototype, 'getContext', { value: () => null })
 
-/** Returns one line per axe violation. Color contrast needs a real browser and is tested there. */
+/** Returns one line per accessibility violation. Color contrast is skipped, because it needs a real browser. */
 export async function accessibilityFindings(): Promise<readonly string[]> {
   const { violations } = await axe.run(document.body, {
     rules: { 'color-contrast': { enabled: false }, region: { enabled: false } },

@@ -1,4 +1,4 @@
-// Factories for setups, used in tests and screenshots.
+// Builds sample states of the setup wizard for tests and screenshots.
 import { AppError } from '../../shared/errors.ts'
 import type { Operation } from '../../shared/model/operation.ts'
 import type {
@@ -100,7 +100,7 @@ export const withChoices = (setup: Setup, overrides: Partial<Setup['choices']>):
 
 const host = (index: number): string => `10.40.0.${index + 11}`
 
-/** A setup with healthy, checked servers `fra-1`, `fra-2` and so on, whose IDs are `m1`, `m2` and so on. */
+/** Builds a setup whose servers passed all checks. They are named `fra-1`, `fra-2`, … with IDs `m1`, `m2`, … */
 export function checkedSetup(count: number, overrides: Partial<Setup> = {}): Setup {
   const ids = Array.from({ length: count }, (_, index) => `m${index + 1}`)
   const managers = ids.slice(0, count < 3 ? 1 : 3)
@@ -151,7 +151,7 @@ const withCheck = (setup: Setup, id: string, overrides: Partial<MachineCheck>): 
   checks: setup.checks.map((each) => (each.machineId === id ? { ...each, ...overrides } : each)),
 })
 
-/** Makes one server's check fail with the given finding. */
+/** Makes one server's check fail with the given problem. */
 export const withFailedCheck = (setup: Setup, id: string, found: Partial<Finding>): Setup =>
   withCheck(
     {
@@ -187,7 +187,7 @@ export function withUnknownHostKey(
   })
 }
 
-/** The server rejects the default keys but accepts passwords. */
+/** Makes one server reject the default SSH keys and offer password authentication instead. */
 export const withPasswordRequired = (setup: Setup, id: string): Setup =>
   withFailedCheck(setup, id, {
     text: 'It did not accept the agent (1 key)',
@@ -196,7 +196,7 @@ export const withPasswordRequired = (setup: Setup, id: string): Setup =>
     }).toData(),
   })
 
-/** Three new servers: Docker is missing on one, and two have closed ports. */
+/** Builds a setup with three servers. fra-1 lacks Docker, and fra-1 and fra-2 both have closed swarm ports. */
 export function setupNeedingRepairs(): Setup {
   const three = withCheck(checkedSetup(3), 'm1', {
     findings: [

@@ -1,4 +1,4 @@
-// Adds the jest-dom matchers and stubs the browser APIs that jsdom lacks: matchMedia, ResizeObserver and scrolling.
+// Adds the jest-dom matchers. Also stubs browser APIs that jsdom lacks, such as matchMedia and ResizeObserver.
 import '@testing-library/jest-dom/vitest'
 import { cleanup, configure } from '@testing-library/react'
 import { afterAll, afterEach, vi } from 'vitest'
@@ -33,7 +33,7 @@ Object.defineProperty(window, 'matchMedia', {
   }),
 })
 
-// Autosizing inputs use `document.fonts`, and CodeMirror measures text ranges.
+// jsdom lacks `document.fonts`, which autosizing inputs need, and range measurements, which CodeMirror needs.
 Object.defineProperty(document, 'fonts', { value: new EventTarget(), configurable: true })
 const none = { x: 0, y: 0, width: 0, height: 0, top: 0, left: 0, right: 0, bottom: 0, toJSON: () => '' }
 Range.prototype.getClientRects = () => Object.assign([], { item: () => null })
@@ -41,7 +41,7 @@ Range.prototype.getBoundingClientRect = () => none
 
 Element.prototype.scrollIntoView = vi.fn()
 Element.prototype.scrollTo = vi.fn()
-// jsdom has no layout, and virtualized rows only render if elements have a size.
+// Virtualized lists render rows only if elements have a size. jsdom has no layout, so use fixed sizes.
 for (const [name, pixels] of [
   ['offsetHeight', 28],
   ['offsetWidth', 1200],

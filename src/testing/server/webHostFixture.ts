@@ -1,4 +1,4 @@
-// Starts the browser host's HTTP server for tests and sends requests to it.
+// Starts Swarmdeck's web server for tests and sends requests to it.
 import { z } from 'zod'
 import type { Handlers } from '../../shared/contract/index.ts'
 import { startWebHost, type WebHost, type WebHostOptions } from '../../main/server/webHost.ts'
@@ -11,7 +11,7 @@ export const startTestHost = (
   options: Partial<Omit<WebHostOptions, 'handlers'>> = {},
 ): Promise<WebHost> =>
   startWebHost({
-    // A complete set of handlers would obscure what the test is about.
+    // The cast lets a test provide only the handlers that it needs.
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
     handlers: handlers as Handlers,
     assets: () => null,

@@ -1,4 +1,4 @@
-// Runs the setup feature with fake servers and a real database. It can simulate a crash at any write.
+// Runs swarm setup with fake servers and a real database. Tests can simulate a crash at any database write.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -26,7 +26,7 @@ import { Setups } from '../../main/features/setup/setups.ts'
 
 export const caller = { via: 'desktop', user: 'ana' } as const
 
-/** Simulates a crash just before or after the setup is saved. `at` selects which save crashes, counted from now. */
+/** Simulates a crash just before or after the setup is saved. `at` selects the save, with 1 being the next save. */
 export interface CrashPoint {
   readonly at: number
   readonly when: 'before' | 'after'
@@ -64,7 +64,7 @@ interface AppOptions {
 export interface SetupTestEnv {
   readonly machines: FakeMachines
   readonly folder: string
-  /** Call again to simulate a restart. */
+  /** Starts the app. Call this a second time to simulate a restart. */
   readonly start: (options?: AppOptions) => Promise<FakeSetupApp>
 }
 
@@ -91,7 +91,7 @@ export async function createSetupEnv(machineCount: number): Promise<SetupTestEnv
 
 const { signal } = new AbortController()
 
-/** Joins a server to m1's swarm without using a setup. */
+/** Joins a server to m1's swarm directly through the Docker API, bypassing Swarmdeck's setup. */
 export async function joinManually(
   { machines }: SetupTestEnv,
   name: string,
@@ -235,7 +235,7 @@ export async function createDraft(
   return id
 }
 
-/** The first `managers` servers become managers, and the rest workers. */
+/** Creates a setup draft and runs its server checks. `managers` is how many of the servers become managers. */
 export async function createCheckedDraft(
   app: SetupApp,
   names: readonly string[],

@@ -1,4 +1,4 @@
-// Builds inspection results from sample script output and a fake Docker response.
+// Builds the result of a server check from recorded script output and a fake Docker response.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { AppError, type ErrorCode } from '../../shared/errors.ts'

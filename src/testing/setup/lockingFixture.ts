@@ -1,4 +1,5 @@
-// A locked engine does not report its swarm, so setup reads the swarm ID from the node certificate on disk.
+// Simulates managers that autolock has locked. A locked Docker daemon does not report its swarm ID, so setup
+// reads the ID from the node certificate on disk.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { FakeMachine } from '../engine/machinesApi.ts'
@@ -6,7 +7,7 @@ import type { FakeMachine } from '../engine/machinesApi.ts'
 const folder = join(import.meta.dirname, '../data')
 const read = (...path: readonly string[]): string => readFileSync(join(folder, ...path), 'utf8')
 /** A recorded manager certificate and the swarm ID that it contains. */
-const ours = { swarmId: 'yk86uy2rbzbn24ii5jo02bdqy', said: linesOf('debian12Manager.txt') }
+const ours = { swarmId: 'yk86uy2rbzbn24ii5jo02bdqy', output: linesOf('debian12Manager.txt') }
 const foreign = read('raft', 'locked-node.crt').replaceAll(/^/gm, 'certificate ')
 
 function linesOf(fixture: string): string {
@@ -21,7 +22,7 @@ export function matchCertificate(machines: Iterable<FakeMachine>): void {
 
 /** Simulates a Docker restart that leaves the node locked, with a certificate that root can read. */
 export function restartLocked(machine: FakeMachine): void {
-  const certificate = machine.swarm?.id === ours.swarmId ? ours.said : foreign
+  const certificate = machine.swarm?.id === ours.swarmId ? ours.output : foreign
   Object.assign(machine, {
     state: 'locked',
     shell: async (script: string) => (script.includes('swarm-node.crt') ? certificate : ''),

@@ -1,4 +1,4 @@
-// Fake probes and sample server facts.
+// Fakes the server checks and connectivity tests of swarm setup.
 import type { Finding, MachineFacts, ReachPort, ReachProbe } from '../../shared/model/setup.ts'
 import {
   sampleFacts,
@@ -33,7 +33,7 @@ export interface FakeProbes extends Probes {
 }
 
 /**
- * @param inspect returns a server's result. Reject to simulate a failure of the probe itself.
+ * @param inspect returns the check result for a server. It can reject to simulate a check that crashes.
  * @param overrideProbe returns the result for a port, or null if the port is open
  */
 export function fakeProbes(

@@ -1,4 +1,4 @@
-// For lab tests: deploys a built-in template on the lab's first node, checks that it works, and removes it.
+// Deploys a built-in template on the first node of the test swarm, checks that it works, and removes it.
 import { request as httpRequest } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -18,7 +18,7 @@ const PAGE_PORT = 18_095
 const FIELD_VALUES: Readonly<Record<string, string>> = { FIRST_SITE: 'whoami.test' }
 
 export interface TrialOptions {
-  /** Replaces every image, to test this harness without a public registry. */
+  /** If set, every service uses this image, so that `tryTemplate` itself can be tested without Docker Hub. */
   readonly image?: string | undefined
   readonly timeoutMs: number
   /** How long the tasks must run without being replaced. This detects crash loops. */
@@ -89,7 +89,10 @@ const composeFile = z.looseObject({
   ),
 })
 
-/** A lab's kernel may lack IPVS, so services use DNS round robin and host ports in place of the routing mesh. */
+/**
+ * Switches the services to DNS round robin and host ports. Virtual IPs and the routing mesh need IPVS, which
+ * the test swarm's kernel may lack.
+ */
 function adaptToLab(source: StackSource, image: string | undefined): StackSource {
   const files = source.files.map((file) => {
     if (!source.compose.includes(file.path)) return file
@@ -98,7 +101,7 @@ function adaptToLab(source: StackSource, image: string | undefined): StackSource
     for (const service of Object.values(compose.services)) {
       service.image = image ?? service.image
       service.deploy['endpoint_mode'] = 'dnsrr'
-      // Keeps Traefik from asking Let's Encrypt for a certificate of the made-up domain.
+      // The test domain does not exist, so keep Traefik from requesting a certificate from Let's Encrypt.
       if (Array.isArray(service.command) && service.command.some((arg) => arg.includes('.acme.')))
         service.command.push('--certificatesResolvers.letsencrypt.acme.caServer=https://127.0.0.1:9/')
       if (service.ports === undefined) continue
@@ -132,7 +135,7 @@ function findHealthyTasks(serviceCount: number): string {
   return ids.split('\n').toSorted().join()
 }
 
-/** Requests the URL from the lab node. Returns null on success, which means a page, a redirect or a login prompt. */
+/** Requests the URL from node1. Returns null for a page, redirect or login prompt, and an error message otherwise. */
 function checkUrl(url: string): Promise<string | null> {
   const { protocol, host, port, pathname } = new URL(url)
   const options = {

@@ -1,7 +1,7 @@
 // Model fixtures with defaults, so that a test specifies only the relevant fields.
 import type { Network } from '../../shared/model/network.ts'
 import type { SwarmNode } from '../../shared/model/node.ts'
-import * as whole from '../shared/samples.ts'
+import * as base from '../shared/samples.ts'
 import type { Service } from '../../shared/model/service.ts'
 import type { Task } from '../../shared/model/task.ts'
 import {
@@ -24,10 +24,10 @@ export const connected = {
   apiVersion: '1.41',
 } as const
 
-/** The hostname defaults to the id. The role is `manager` if `manager` is set. */
+/** The hostname defaults to the ID. If the `manager` field is set, the role defaults to manager. */
 export function sampleNode(overrides: Partial<SwarmNode> = {}): SwarmNode {
   const id = overrides.id ?? 'node1'
-  return whole.sampleNode({ id, hostname: id, role: overrides.manager ? 'manager' : 'worker', ...overrides })
+  return base.sampleNode({ id, hostname: id, role: overrides.manager ? 'manager' : 'worker', ...overrides })
 }
 
 export const sampleManager = (id: string, reachable = true, leader = false): SwarmNode =>
@@ -37,15 +37,15 @@ export const sampleManager = (id: string, reachable = true, leader = false): Swa
     manager: { leader, reachability: reachable ? 'reachable' : 'unreachable', address: '10.0.0.1:2377' },
   })
 
-/** The id defaults to the name, and the health is derived from the counts. */
+/** The ID defaults to the name, and the health is derived from the replica counts. */
 export function sampleService(overrides: Partial<Service> = {}): Service {
-  const service = whole.sampleService({
+  const service = base.sampleService({
     id: overrides.name ?? 'web',
     image: 'web:1.0',
     mode: { kind: 'replicated', replicas: overrides.desired ?? 1 },
     running: 1,
     desired: 1,
-    // Missing replicas are overdue by default.
+    // By default, missing replicas count as overdue rather than as still starting.
     overdue: Math.max(0, (overrides.desired ?? 1) - (overrides.running ?? 1)),
     ...overrides,
   })
@@ -54,7 +54,7 @@ export function sampleService(overrides: Partial<Service> = {}): Service {
 
 /** The phase is derived from the current and desired state. */
 export function sampleTask(overrides: Partial<Task> = {}): Task {
-  const task = whole.sampleTask({
+  const task = base.sampleTask({
     id: 'task1',
     serviceId: 'web',
     nodeId: 'node1',

@@ -1,4 +1,5 @@
-// Helpers for migration tests: deploy a stack through the app, and plan it again from its saved file.
+// Helpers for volume migration tests. They deploy a stack through the app, and plan a redeployment from the
+// saved stack file.
 import { expect } from 'vitest'
 import type { ActionInput } from '../../shared/actions/index.ts'
 import type { Operation } from '../../shared/model/operation.ts'
@@ -43,7 +44,7 @@ volumes:
   await runToSuccess(lab, { kind: 'stack.deploy', stack, plan: plan.id }, timeoutMs)
 }
 
-/** Plans the stack's newest revision, with its saved variables. */
+/** Creates a deployment plan from the stack's newest revision and its saved variables. */
 export async function planSavedFile(lab: LabApp, stack: string): Promise<StackPlan> {
   const { connectionId } = lab
   const client = clientOf(lab)

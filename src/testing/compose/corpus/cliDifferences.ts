@@ -1,11 +1,11 @@
-// Docker CLI releases differ in a few request fields that have no effect.
-// Swarmdeck imitates the CLI release that matches the daemon's API version.
-// These fields are therefore ignored when comparing with requests recorded from a later CLI.
+// Docker CLI releases differ in a few request fields that have no effect. Swarmdeck sends the same fields as
+// the CLI release that matches the daemon's API version. If the expected requests were recorded with a newer
+// CLI, tests have to ignore these fields.
 import type { RecordedRequest } from './recordingEngine.ts'
 
 export const cliByApiVersion = { '1.41': '20.10', '1.45': '26.1', '1.51': '28.5' } as const
 
-/** @param native whether the CLI matches the daemon's release, in which case all fields are compared */
+/** @param native true if the CLI and the daemon are from the same release. No fields are removed in that case. */
 export const normalizeForCli = (native: boolean, requests: readonly RecordedRequest[]): unknown =>
   native ? requests : requests.map((each) => ({ ...each, body: withoutNoise(each.body) }))
 

@@ -10,7 +10,7 @@ import { corpusPath } from './goldens.ts'
 import { corpusEnv, corpusFolder, sortRequests, sortUnstableLists } from './recording.ts'
 import type { RecordedRequest } from './recordingEngine.ts'
 
-/** @param name without `.yml` */
+/** @param name the file name without `.yml` */
 export function corpusSource(folder: string, name: string): StackSource {
   const paths = readdirSync(corpusPath(folder), { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
@@ -49,7 +49,7 @@ export function outcomeOf(source: StackSource, apiVersion: string): Outcome {
   }
 }
 
-/** Uses the same format and IDs as the recording engine. */
+/** Builds the requests with the same format and IDs as `recordingEngine`, so that they can be compared. */
 function requestsOf(desired: ReturnType<typeof stackRequests>): readonly RecordedRequest[] {
   const post = (kind: string, body: Json): RecordedRequest => ({
     method: 'POST',

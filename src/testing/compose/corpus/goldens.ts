@@ -1,4 +1,5 @@
-// Reads the golden CLI recordings for the corpus. To regenerate them, run:
+// Reads the golden files, which hold the requests that the real Docker CLI sent for each sample stack file.
+// To regenerate them, run:
 //   node_modules/.bin/node src/testing/compose/corpus/goldens.ts [part of a file's name]
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -24,7 +25,7 @@ export function golden(folder: string, name: string): Recordings {
 
 const goldenPath = (folder: string, name: string): string => join(here, 'goldens', folder, `${name}.json`)
 
-/** The three Docker releases that Swarmdeck is tested with, and the path of each CLI if it is installed. */
+/** The three Docker releases that Swarmdeck is tested with, and the path at which each CLI is expected. */
 export const releases = [
   { apiVersion: '1.41', path: '/usr/bin/docker' },
   { apiVersion: '1.45', path: '/var/tmp/lab-base-trixie/usr/bin/docker' },
@@ -53,7 +54,7 @@ async function recordAll(nameFilter: string): Promise<void> {
       if (!name.includes(nameFilter)) continue
       const recordings: Record<string, Recording> = {}
       for (const [index, { apiVersion }] of releases.entries()) {
-        // If this release's CLI does not support the file's version, record with a later CLI.
+        // An older CLI may not support the stack file's format version. In that case, try the next newer CLI.
         for (const cli of clis.slice(index)) {
           const recording = await record(cli, { folder: corpusPath(folder), file: `${name}.yml`, apiVersion })
           recordings[apiVersion] = recording

@@ -1,5 +1,5 @@
-// Records the requests that a Docker CLI sends for a deploy. They are sorted, because the CLI iterates over Go
-// maps and its order changes between runs.
+// Records the requests that a Docker CLI sends to deploy a stack. The CLI iterates over Go maps, so the order
+// of the requests changes between runs. They are sorted to make recordings comparable.
 import { resolve } from 'node:path'
 import { z } from 'zod'
 import { type DockerCli, runCli } from './dockerCli.ts'
@@ -13,18 +13,18 @@ export interface Recording {
   readonly requests: readonly RecordedRequest[]
 }
 
-/** All recordings of one file, by the engine's API version. */
+/** All recordings of one stack file, keyed by Docker API version. */
 export type Recordings = Readonly<Record<string, Recording>>
 
-/** The variables that the corpus is deployed with. */
+/** The environment variables that are set when the sample stack files are deployed. */
 export const corpusEnv = { GIVEN: 'given value', EMPTY: '', HOME: '/home/reader' }
-/** External objects that the corpus refers to. */
+/** The networks, secrets and configs that the sample stack files declare as external. */
 export const corpusExisting = {
   networks: ['outside', 'host', 'none', 'proxy'],
   secrets: ['outside', 'outside2'],
   configs: ['outside'],
 } satisfies RecordingOptions['existing']
-/** The path that recordings use instead of the stack file's real folder, which differs between computers. */
+/** The stack file's folder differs between computers, so recordings replace it with this path. */
 export const corpusFolder = '/stack'
 
 export interface DeployOptions {
@@ -32,11 +32,11 @@ export interface DeployOptions {
   readonly file: string
   readonly apiVersion: string
   readonly args?: readonly string[]
-  /** Existing secrets in addition to `corpusExisting`. */
+  /** Secrets that exist before the deployment, in addition to the secrets in `corpusExisting`. */
   readonly secrets?: readonly string[]
 }
 
-/** Deploys one file to a new recording engine. */
+/** Deploys one stack file to a new fake Docker daemon and returns the requests that the CLI sent. */
 export async function record(cli: DockerCli, options: DeployOptions): Promise<Recording> {
   const engine = await recordingEngine({
     apiVersion: options.apiVersion,
@@ -53,7 +53,7 @@ export async function record(cli: DockerCli, options: DeployOptions): Promise<Re
     return {
       cli: cli.version,
       refused,
-      // Discard the requests of a failed deploy, because Swarmdeck sends nothing in that case.
+      // The CLI may send some requests before it rejects a file. Swarmdeck sends none, so they are discarded.
       requests: refused === null ? sortRequests(replaceLocalPaths(engine.requests, options.folder)) : [],
     }
   } finally {
@@ -75,8 +75,9 @@ function replaceLocalPaths(requests: readonly RecordedRequest[], folder: string)
 const kindOrder = ['networks', 'secrets', 'configs', 'services']
 
 /**
- * Sorts by kind and name. Also sorts the entries that the CLI orders unpredictably: ports with the same
- * published number, and references to the same secret or config.
+ * Sorts requests by object type and name. Also sorts the ports, secrets and configs within each request. The
+ * CLI's order is unpredictable if two ports have the same published number, or if a secret or config is
+ * referenced twice.
  */
 export const sortRequests = (requests: readonly RecordedRequest[]): RecordedRequest[] =>
   requests

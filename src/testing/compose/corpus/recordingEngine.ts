@@ -15,10 +15,10 @@ export interface RecordingEngine {
   /** The value for `docker -H`. */
   readonly host: string
   readonly requests: readonly RecordedRequest[]
-  /** Every image that was looked up in its registry. */
+  /** The images whose digests the client has requested. */
   readonly lookups: readonly string[]
   list(kind: Kind): readonly unknown[]
-  /** Changes the service's ForceUpdate, as a manual restart does. */
+  /** Simulates a manual restart by changing the service's ForceUpdate counter. */
   restart(service: string): void
   /** Clears the recorded requests and lookups but keeps the objects. */
   clearRecording(): void

@@ -1,4 +1,5 @@
-// Stack files that `docker stack deploy` rejects, keyed by error. Most errors are found only during conversion.
+// Stack files that `docker stack deploy` rejects, each named after its error. Most of the errors are detected
+// only when the file is converted to API requests.
 
 export const rejectedFiles: Readonly<Record<string, string>> = {
   badImage: `version: "3.8"
