@@ -171,7 +171,7 @@ const routes: RouteObject[] = [
   {
     element: <Frame />,
     errorElement: <PageError />,
-    // Pages load from the same computer, too quickly to need a placeholder.
+    // Page code usually loads so quickly that a loading placeholder is not needed.
     hydrateFallbackElement: <></>,
     children: [
       {
@@ -202,8 +202,8 @@ const routes: RouteObject[] = [
 ]
 
 /**
- * Pages are preloaded when the browser is idle. The browser is also idle while the first page waits for data,
- * so this delay keeps preloading from starting that early.
+ * How long to wait before preloading starts. Waiting for the browser to be idle is not enough, because it is
+ * also idle while the first page is still fetching its data.
  */
 const PRELOAD_DELAY_MS = 1500
 const PRELOADED_PATHS = ['services', 'stacks', 'nodes', 'topology', 'services/:service/:tab?']
@@ -220,5 +220,5 @@ export async function preloadPages(): Promise<void> {
   }
 }
 
-/** Call this only after the token has been removed from the URL fragment. */
+/** Remove the access token from the URL fragment before calling this, or the router treats it as a route. */
 export const createRouter = () => createHashRouter(routes)

@@ -7,7 +7,7 @@ import { theme } from './theme.ts'
 
 export interface SwarmdeckThemeProps {
   readonly children: ReactNode
-  /** For tests and screenshots. */
+  /** Overrides the user's color scheme. Used for tests and screenshots. */
   readonly forceScheme?: 'light' | 'dark'
   readonly defaultScheme?: MantineColorScheme
 }

@@ -59,5 +59,5 @@ export const roles = {
 
 export type Role = keyof typeof roles
 
-/** Resolves to the role's color in the active scheme. */
+/** Returns the CSS variable for a color role. Its value follows the active color scheme. */
 export const role = (name: Role): string => `var(--sd-${name})`

@@ -203,7 +203,7 @@ export const theme = createTheme({
         overlayProps: { color: 'var(--sd-overlay)', backgroundOpacity: 1, className: classes.overlay ?? '' },
         transitionProps: { transition: 'pop', duration: 120 },
         closeButtonProps: { 'aria-label': 'Close' },
-        // Prevents the dialog header from becoming a banner landmark.
+        // Without this, screen readers would treat the dialog's `header` element as the page's banner.
         attributes: { header: { role: 'presentation' } },
       },
       classNames: {
@@ -218,7 +218,8 @@ export const theme = createTheme({
         shadow: 'md',
         transitionProps: { transition: 'pop', duration: 120 },
         offset: 4,
-        // Mantine's focus placeholder is not a valid ARIA menu child (axe rule aria-required-children).
+        // Mantine adds an empty element to receive the initial focus. ARIA does not allow that element in a
+        // menu (axe rule aria-required-children).
         withInitialFocusPlaceholder: false,
       },
       classNames: {

@@ -1,11 +1,11 @@
-// A button such as "Add port" that appends a row to a list of fields and focuses it.
+// A button such as "Add port". It appends a row to a list of fields and focuses the row's first field.
 import { Button } from '@mantine/core'
 import { IconPlus } from '@tabler/icons-react'
 import type { ReactNode } from 'react'
 import { flushSync } from 'react-dom'
 
 export interface AddButtonProps {
-  /** Must add the row with a synchronous state update. */
+  /** Must update state synchronously, so that the new field can be focused right away. */
   readonly onAdd: () => void
   readonly disabled?: boolean
   readonly size?: 'xs' | 'sm'

@@ -9,7 +9,7 @@ export interface AttentionNoticeProps {
   readonly tone: 'hold' | 'warn'
   readonly title: string
   readonly children?: ReactNode
-  /** Buttons, the safest first. */
+  /** The action buttons. Put the safest action first. */
   readonly actions?: ReactNode
 }
 

@@ -42,7 +42,7 @@ export function ChangedSettings({ fields }: { readonly fields: readonly PlanFiel
   )
 }
 
-/** If only the image tag changed, shows just the tags. */
+/** Returns the old and new value to display. If only an image's tag changed, returns just the two tags. */
 function shortenValues({ name, now, after }: PlanField): readonly [string | null, string | null] {
   if (name !== 'image' || now === null || after === null) return [now, after]
   const [oldImage, newImage] = [imageParts(now), imageParts(after)]

@@ -8,7 +8,7 @@ export interface CommandLineProps {
   readonly label?: string
   /** Wraps long lines instead of scrolling them. */
   readonly wrap?: boolean
-  /** Shows only the first command and a count. Copying still includes all commands. */
+  /** If true, three or more lines are collapsed to the first command. The copy button still copies all lines. */
   readonly folded?: boolean
 }
 

@@ -1,4 +1,4 @@
-// Copies text to the clipboard and briefly shows the result in its label.
+// A button that copies text to the clipboard. Its label briefly changes to report success or failure.
 import { ActionIcon, Button, Tooltip } from '@mantine/core'
 import { useClipboard } from '@mantine/hooks'
 import { IconCheck, IconCopy } from '@tabler/icons-react'

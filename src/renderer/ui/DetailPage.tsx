@@ -9,11 +9,14 @@ import classes from './DetailPage.module.css'
 export interface DetailPageProps extends PageProps, LoadErrorProps {
   /** A `DetailHeader`. */
   readonly head?: ReactNode
-  /** The text to show while loading. An error replaces it. */
+  /** The text to show while loading. It is not shown if `error` is set. */
   readonly loading?: string | null
 }
 
-/** The layout of an object's detail page. Its last child is usually `DetailTabs` or `DetailBody`. See also `NotFound`. */
+/**
+ * The layout of an object's detail page. The last child is usually `DetailTabs` or `DetailBody`. If the object
+ * does not exist, render `NotFound` instead.
+ */
 export function DetailPage(props: DetailPageProps) {
   const { head, loading = null, error = null, errorTitle, onRetry, children, ...page } = props
   return (
@@ -39,10 +42,10 @@ export interface DetailTab<Id extends string = string> {
   readonly icon?: ReactNode
   /** Controls at the right end of the tab bar. */
   readonly tools?: ReactNode
-  /** The Docker command that prints the same information. */
+  /** The Docker command that prints the same information as this tab. It is shown below the content. */
   readonly command?: string | readonly string[]
   readonly fullWidth?: boolean
-  /** Omits the tab from the bar. Its URL still works. */
+  /** If true, the tab is not listed in the tab bar, but can still be opened by its URL. */
   readonly hidden?: boolean
   /** Mounted only while the tab is open. */
   readonly content: ReactNode

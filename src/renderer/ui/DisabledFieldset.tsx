@@ -1,9 +1,9 @@
-// Disables all buttons and fields inside it, for users who lack permission. Links still work.
+// Disables all nested buttons and fields if the user lacks permission to use them. Links still work.
 import type { ReactNode } from 'react'
 import classes from './DisabledReason.module.css'
 
 export interface DisabledFieldsetProps {
-  /** Shown on hover and to screen readers. Null enables the controls. */
+  /** Why the controls are disabled, shown as a tooltip and read by screen readers. Null leaves them enabled. */
   readonly reason: string | null
   readonly children: ReactNode
 }

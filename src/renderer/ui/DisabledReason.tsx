@@ -12,7 +12,7 @@ interface Disableable {
 }
 
 export interface DisabledReasonProps {
-  /** Null leaves the control enabled. */
+  /** Why the control is disabled. Null leaves it enabled. */
   readonly reason: string | null
   /** One Mantine control (Button, ActionIcon). */
   readonly children: ReactElement<Disableable>

@@ -43,7 +43,7 @@ export function ErrorNotice({ error, title, onRetry, retryLabel = 'Retry', actio
   )
 }
 
-/** The text to copy into a bug report. `details` never contains secrets. */
+/** Formats an error for a bug report. It is safe to include `details`, which never contains secrets. */
 export function errorReport(error: AppErrorData, title?: string): string {
   const lines = [
     ...(title === undefined ? [] : [title]),

@@ -14,17 +14,17 @@ export interface FacetOption {
 export interface FacetGroupProps {
   readonly label: string
   readonly options: readonly FacetOption[]
-  /** Empty means no filter. */
+  /** The selected values. If the list is empty, all rows are shown. */
   readonly selected: readonly string[]
   readonly onChange: (selected: readonly string[]) => void
-  /** The row count without this filter. */
+  /** The count on the All button: the number of rows that are shown if this filter is cleared. */
   readonly total: number
 }
 
 const toggleValue = (selected: readonly string[], value: string): readonly string[] =>
   selected.includes(value) ? selected.filter((each) => each !== value) : [...selected, value]
 
-/** An All button followed by one button per value. Several values can be selected. */
+/** Renders a button labeled "All", followed by one button per value. Several values can be selected. */
 export function FacetGroup({ label, options, selected, onChange, total }: FacetGroupProps) {
   return (
     <div className={classes.group} role="group" aria-label={label}>

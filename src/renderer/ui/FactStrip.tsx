@@ -9,7 +9,7 @@ export interface FactStripProps {
   readonly facts: readonly Fact[]
 }
 
-/** A wrapping row of properties, each with its label above its value. */
+/** Shows properties side by side, each with its label above its value. The row wraps if needed. */
 export function FactStrip({ facts }: FactStripProps) {
   return (
     <dl className={classes.strip}>

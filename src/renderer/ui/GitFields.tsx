@@ -21,7 +21,7 @@ export function GitFields({ value, onChange }: GitFieldsProps) {
       <PathInput
         kind="folder"
         label="Repository"
-        description="A Git URL, or a folder on the computer that runs Swarmdeck. Cloning uses that computer’s Git, SSH keys and credentials."
+        description="A Git URL, or a folder on the computer that runs Swarmdeck. The repository is cloned with that computer’s SSH keys and Git credentials."
         placeholder="https://github.com/example/shop.git"
         value={value.url}
         onChange={(url) => onChange({ url })}

@@ -9,16 +9,16 @@ export interface HexBadgeProps {
   readonly name: string
   /** Overrides the initials derived from the name. */
   readonly initials?: string | undefined
-  /** Null hides the icon while the status is unknown. */
+  /** Null if the status is unknown. No status icon is shown in that case. */
   readonly status: Status | null
   readonly selected?: boolean
   /** Height in pixels: 34 in the cluster switcher (default), 40 on cards. */
   readonly size?: number
-  /** The background behind the badge, used for the ring around the status icon. */
+  /** The color behind the badge. The ring around the status icon uses the same color to blend in. */
   readonly background?: 'rail' | 'surface'
 }
 
-/** Decorative. The surrounding link or button must provide an accessible name. */
+/** The badge is hidden from screen readers, so the surrounding link or button needs an accessible name. */
 export function HexBadge({
   name,
   initials = clusterInitials(name),

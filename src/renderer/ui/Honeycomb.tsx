@@ -20,13 +20,13 @@ export interface HoneycombProps<Task> {
   readonly tip?: (task: Task) => string
   /** The hexagon radius in pixels: 9.2 on node tiles (the default) and 7.1 on cluster cards. */
   readonly radius?: number
-  /** The available width in pixels. Measured if omitted. */
+  /** The available width in pixels. Defaults to the measured width of the component. */
   readonly width?: number
   /** The accessible name, such as `Tasks of node4`. */
   readonly label: string
   /**
-   * Returns the URL that a task's hexagon links to. Keyboard users reach the same pages through the lists next
-   * to the hexagons.
+   * Returns the URL that opens when a task's hexagon is clicked. Hexagons are not focusable, so keyboard users
+   * reach these pages through the lists next to them.
    */
   readonly href?: (task: Task) => string | undefined
 }

@@ -11,7 +11,7 @@ export interface HoneycombCellProps {
   readonly radius: number
 }
 
-/** The phase icon is omitted below radius 6, where it would be illegible. */
+/** If the radius is less than 6 pixels, the icon for the task's phase is omitted because it is illegible. */
 export function HoneycombCell({ phase, x, y, radius }: HoneycombCellProps) {
   const isOutlined = phase === 'starting' || phase === 'pending' || phase === 'ended' || phase === 'complete'
   const inset = isOutlined ? 0.7 : 0

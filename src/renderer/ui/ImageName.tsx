@@ -6,7 +6,7 @@ export interface ImageNameProps {
   readonly image: string
 }
 
-/** If space is short, the registry is truncated first. */
+/** If the image reference does not fit, the registry is truncated first. */
 export function ImageName({ image }: ImageNameProps) {
   const parsed = imageParts(image)
   const rest = [parsed.name, parsed.tag, parsed.digest].filter((each) => each !== '').join(' ').length

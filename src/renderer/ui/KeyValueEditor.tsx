@@ -13,7 +13,7 @@ export interface KeyValueEditorProps {
   readonly onChange: (pairs: readonly KeyValue[]) => void
   /** The word for one key-value pair, such as `label`. It appears in the Add button and in accessible names. */
   readonly noun: string
-  /** Keyed by the pair's index. */
+  /** Validation errors, keyed by the index in `pairs`. */
   readonly errors?: Readonly<Record<number, { readonly key?: string; readonly value?: string } | undefined>>
   readonly disabled?: boolean
   readonly keyPlaceholder?: string

@@ -5,7 +5,10 @@ import { DataTable, type DataTableProps } from './table/DataTable.tsx'
 export interface ListPageProps<Row extends object>
   extends Omit<DataTableProps<Row>, 'label'>, LoadErrorProps {
   readonly title: string
-  /** The table's accessible name, and the storage key for its hidden columns. Defaults to the title. */
+  /**
+   * The table's accessible name. Defaults to the title. It is also part of the storage key under which the user's
+   * choice of columns is saved.
+   */
   readonly label?: string
   /** Changing this key remounts the table but not the page, for example to apply new column defaults. */
   readonly tableKey?: string

@@ -1,4 +1,4 @@
-// A field for a path on the machine that runs Swarmdeck. In the desktop app, it also offers the native chooser.
+// A field for a path on the computer that runs Swarmdeck. The desktop app also offers the native file picker.
 import { Autocomplete, Button, TextInput, type TextInputProps } from '@mantine/core'
 import { useMutation } from '@tanstack/react-query'
 import { useDesktop, type DesktopClient } from '../api/desktop.ts'
@@ -68,8 +68,8 @@ export function PathInput({ kind, onChange, suggestions, error, ...props }: Path
 }
 
 /**
- * Returns the initial path for the file picker. If the field is empty, uses its placeholder, because a hidden
- * folder such as `~/.ssh` is hard to browse to.
+ * Returns the path at which the file picker opens. If the field holds no absolute path, a placeholder such as
+ * `~/.ssh` is used, because hidden folders are hard to find in the picker.
  */
 function startPath(value: string, placeholder = ''): string | undefined {
   if (ABSOLUTE_PATH.test(value)) return value

@@ -1,4 +1,5 @@
-// A status badge with a tinted background. Use it only next to an object's title and for failed placement rules.
+// A status badge with a tinted background. Use it only next to an object's title, or to mark a placement rule
+// that is not met.
 import type { ReactNode } from 'react'
 import type { Status } from './status.ts'
 import { StatusGlyph } from './StatusGlyph.tsx'

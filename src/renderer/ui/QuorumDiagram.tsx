@@ -14,7 +14,7 @@ export interface QuorumManager {
 
 export interface QuorumDiagramProps {
   readonly managers: readonly QuorumManager[]
-  /** The page that a click on a cell opens. */
+  /** Returns the URL that opens when a manager's hexagon is clicked. */
   readonly href?: (manager: QuorumManager) => string
 }
 

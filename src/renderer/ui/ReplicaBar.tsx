@@ -1,18 +1,18 @@
-// A small bar of running versus desired replicas. The bar has low contrast by design (below 3:1), so the count is
-// always shown as text too.
+// A small bar that shows how many of the desired replicas are running. The bar's contrast is deliberately low
+// (below 3:1), so the numbers are always shown as text too.
 import classes from './ReplicaBar.module.css'
 
 export interface ReplicaBarProps {
   readonly running: number
   readonly desired: number
-  /** What is counted, for screen readers: `replicas` (default) or `tasks`. */
+  /** The noun that screen readers announce after the numbers, such as `tasks`. Defaults to `replicas`. */
   readonly noun?: string
 }
 
 const WIDTH_PX = 64
 const GAP_PX = 2
 
-/** Shows one segment per replica for up to 8 replicas, and a continuous bar above that. */
+/** Shows one segment per replica. With more than 8 replicas, shows a continuous bar instead. */
 export function ReplicaBar({ running, desired, noun = 'replicas' }: ReplicaBarProps) {
   const segment = Math.floor((WIDTH_PX + GAP_PX) / desired)
   const isShort = running < desired
@@ -22,7 +22,7 @@ export function ReplicaBar({ running, desired, noun = 'replicas' }: ReplicaBarPr
         {desired === 0 ? (
           <span className={classes.track} />
         ) : desired <= 8 && running === desired ? (
-          // Use a single element in the common case, because lists render many of these bars.
+          // Usually all replicas are running. Draw that case with one element, to keep long lists fast.
           <span
             className={classes.whole}
             style={{ width: segment * desired - GAP_PX, backgroundSize: segment }}

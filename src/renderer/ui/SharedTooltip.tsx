@@ -7,7 +7,7 @@ interface Tip {
   readonly text: string
 }
 
-/** Opens on hover or focus. Closes on leave, blur, click or scroll. */
+/** Opens on hover or focus. Closes when the pointer or the focus leaves, and on a click or scroll. */
 export function SharedTooltip() {
   const [tip, setTip] = useState<Tip | null>(null)
   useEffect(() => {

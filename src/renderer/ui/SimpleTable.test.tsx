@@ -33,7 +33,7 @@ it('exposes headers, cells and the scroll region to assistive technology', () =>
   expect(screen.getByRole('region', { name: 'Services' }).tabIndex).toBe(0)
 })
 
-it('omits the header row without labels, and the table without rows', () => {
+it('omits the header row if no column has a label, and omits the table if there are no rows', () => {
   const page = renderPage(<Services />)
   expect(getTexts('row')).toEqual(['web', 'db'])
   page.rerender(<Services rows={[]} />)

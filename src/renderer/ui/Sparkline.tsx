@@ -5,7 +5,7 @@ import classes from './Sparkline.module.css'
 export interface SparklinePoint {
   /** The horizontal position, from 0 (left) to 1 (right). */
   readonly x: number
-  /** 0 to 1, or null if unknown. */
+  /** The vertical position, from 0 (bottom) to 1 (top). Null if the value is unknown. */
   readonly y: number | null
 }
 

@@ -5,9 +5,9 @@ import classes from './StatusGlyph.module.css'
 
 export interface StatusGlyphProps {
   readonly status: Status
-  /** Pixels, 12 to 16. */
+  /** The width and height in pixels, usually 12 to 16. */
   readonly size?: number
-  /** Set this only if no text label is next to the icon. */
+  /** The accessible name. Set it only if there is no text label next to the icon. */
   readonly label?: string
   /** If true, the `busy` icon is not animated. Use this for work that is planned or already finished. */
   readonly isStatic?: boolean

@@ -1,4 +1,4 @@
-// A toolbar button with only an icon. The tooltip shows the button's name. For a disabled button, it also shows why.
+// A toolbar button with only an icon. Its tooltip shows the label and, if the button is disabled, the reason.
 import { ActionIcon, Tooltip } from '@mantine/core'
 import type { ReactNode } from 'react'
 import { DisabledReason } from './DisabledReason.tsx'

@@ -25,14 +25,14 @@ export function formatCores(nanoCpus: number): string {
   return `${formatCount(cores)} ${cores === 1 ? 'core' : 'cores'}`
 }
 
-/** Nanoseconds as `10 s`, `1 min 30 s`, `500 ms`. */
+/** Formats a duration as `500 ms`, `10 s` or `1 min 30 s`. */
 export function formatNanoseconds(nanoseconds: number): string {
   const ms = nanoseconds / 1e6
   if (ms < 1000) return `${formatCount(Math.round(ms))} ms`
   return formatSeconds(ms / 1000)
 }
 
-/** Seconds as `38 s`, `1 min 12 s`, `2 h 5 min`: two units at most. */
+/** Formats a duration with at most two units, such as `38 s`, `1 min 12 s` or `2 h 5 min`. */
 export function formatSeconds(seconds: number): string {
   const whole = Math.round(seconds)
   if (whole < 60) return `${whole} s`
@@ -41,7 +41,10 @@ export function formatSeconds(seconds: number): string {
   return twoUnits(whole, 86_400, 'd', 3600, 'h')
 }
 
-/** The age in a single unit: `now`, `18 min`, `6 d`. Returns a dash for an invalid date. `now` is in epoch milliseconds. */
+/**
+ * Formats the time since `iso` with a single unit, such as `18 min` or `6 d`. Returns a dash for an invalid date.
+ * @param now the current time in epoch milliseconds
+ */
 export function formatAge(iso: string, now: number): string {
   const at = Date.parse(iso)
   if (Number.isNaN(at)) return '–'
@@ -70,7 +73,7 @@ export function formatClock(iso: string): string {
 /** Adds thousands separators, as in `1,284,112`. */
 export const formatCount = (value: number): string => countFormat.format(value)
 
-/** `1 task`, `4 tasks`. Pass `plural` for irregular nouns. */
+/** Formats a count with its noun, such as `1 task` or `4 tasks`. Pass `plural` for irregular nouns. */
 export const formatPlural = (count: number, singular: string, plural = `${singular}s`): string =>
   `${formatCount(count)} ${count === 1 ? singular : plural}`
 
@@ -81,7 +84,7 @@ export function formatList(names: readonly string[], max = Infinity): string {
   return `${names.slice(0, -1).join(', ')} and ${names.at(-1) ?? ''}`
 }
 
-/** Docker's short ID format. */
+/** Shortens an ID to 12 characters, as the Docker CLI does. */
 export const shortId = (id: string): string => id.slice(0, 12)
 
 /** The initials of the first two words, or the first two letters of a single word. */

@@ -1,6 +1,7 @@
-// Honeycomb geometry: pointy-top hexagons, with every other row offset by half a cell.
+// Geometry for a honeycomb grid. Each hexagon has a corner at the top, and every other row is shifted by half
+// a hexagon.
 
-/** The corners of a pointy-top hexagon around (x, y) as an SVG path. */
+/** Returns the SVG path of a hexagon that is centered at (x, y). */
 export function hexagonPath(x: number, y: number, radius: number): string {
   const corners = Array.from({ length: 6 }, (_, index) => {
     const angle = (Math.PI / 3) * index - Math.PI / 2
@@ -15,7 +16,10 @@ export interface HoneycombLayout {
   readonly centers: readonly { readonly x: number; readonly y: number }[]
 }
 
-/** Lays out the cells in the fewest rows that fit `available` pixels. Rows are balanced, so 13 cells become 7 + 6. */
+/**
+ * Arranges hexagons in as few rows as possible, within a width of `available` pixels. The rows have similar
+ * lengths. For example, 13 hexagons form rows of 7 and 6.
+ */
 export function layoutHoneycomb(count: number, radius: number, available: number): HoneycombLayout {
   const gap = Math.max(1, radius * 0.14)
   const stepX = Math.sqrt(3) * radius + gap

@@ -26,7 +26,7 @@ function openInNewWindow(event: MouseEvent): void {
   if (page === undefined) return
   event.preventDefault()
   event.stopPropagation()
-  // A double click opens one window, not two.
+  // Ignore the second click of a double click, which would open a second window.
   if (event.detail < 2) window.open(new URL(`#${page}`, location.href), '_blank', 'noopener')
 }
 

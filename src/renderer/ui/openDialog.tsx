@@ -5,7 +5,7 @@ import type { ReactNode } from 'react'
 export interface DialogControl {
   readonly close: () => void
   readonly setTitle: (title: string) => void
-  /** While locked, only the dialog's own buttons close it. Escape and outside clicks do not. */
+  /** A locked dialog can be closed only with its buttons, not with Escape or a click outside it. */
   readonly setLocked: (isLocked: boolean) => void
 }
 
@@ -20,7 +20,7 @@ export function openDialog(title: string, content: (control: DialogControl) => R
   const modalId = `dialog-${dialogCount}`
   focusMenuButton()
   let isLocked = false
-  // Close on back navigation, because the dialog belongs to the page being left.
+  // Close the dialog when the user navigates back or forward, because it belongs to the current page.
   const onPopState = (): void => {
     if (!isLocked) modals.close(modalId)
   }
@@ -43,8 +43,8 @@ export function openDialog(title: string, content: (control: DialogControl) => R
 }
 
 /**
- * Moves focus from a menu item to the button that opened the menu. A closing dialog returns focus to the
- * previously focused element, and the menu item no longer exists by then.
+ * Moves focus from a menu item to the button that opened the menu. When a dialog closes, it restores the
+ * previous focus. That would fail for a menu item, which is removed as soon as its menu closes.
  */
 function focusMenuButton(): void {
   const button = document.activeElement?.closest('[role="menu"]')?.getAttribute('aria-labelledby')

@@ -18,7 +18,7 @@ export function decodeBase64(base64: string): Uint8Array<ArrayBuffer> {
   return bytes
 }
 
-/** FileReader is many times faster than `btoa`. */
+/** Uses FileReader, which is many times faster than `btoa`. */
 export function encodeBase64(blob: Blob): Promise<string> {
   return new Promise((resolve, reject) => {
     const reader = new FileReader()

@@ -1,4 +1,4 @@
-// Props for a select with up to thousands of options. It is searchable and shows only the first matches.
+// Props for a `Select` that may have thousands of options. It is searchable and lists the first 100 matches.
 export const searchableSelectProps = {
   searchable: true,
   limit: 100,

@@ -35,7 +35,7 @@ export function serviceStatus(service: Parameters<typeof serviceSeverity>[0]): L
   return isDown ? { status: 'bad', word: 'Down' } : healthLabels[service.health]
 }
 
-/** If a node is unreachable, that status is shown instead of its availability (active, pause or drain). */
+/** A connection problem, such as `Down`, takes precedence over the node's availability (pause or drain). */
 export function nodeStatus(
   node: Pick<SwarmNode, 'state' | 'availability' | 'manager'>,
   runningTasks = 0,

@@ -1,10 +1,11 @@
-// A numeric cache key for a stack's files. The files may contain passwords, so they cannot be the key themselves.
+// Assigns a number to a set of stack files, for use as a cache key. The file contents cannot be the key,
+// because they may contain passwords.
 import type { StackSource } from '../../../shared/model/stack.ts'
 
 const keys = new WeakMap<StackSource, number>()
 let lastKey = 0
 
-/** Based on object identity, so two sources with equal content get different keys. */
+/** The key depends on object identity, so two sources with equal content get different keys. */
 export function sourceKey(source: StackSource): number {
   const known = keys.get(source)
   if (known !== undefined) return known

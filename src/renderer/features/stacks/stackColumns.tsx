@@ -15,7 +15,7 @@ import { statusOrder } from '../services/serviceColumns.tsx'
 import type { StackRow } from './stackRows.ts'
 import { stackStatus } from './stackStatus.ts'
 
-/** @param sortMetrics the values used to sort the metric columns */
+/** @param sortMetrics the metrics by which the CPU and memory columns are sorted */
 export function stackColumns(
   connectionId: string,
   sortMetrics: ThrottledMetrics,

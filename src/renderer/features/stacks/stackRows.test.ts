@@ -5,7 +5,7 @@ import { stackRows } from './stackRows.ts'
 import { stackStatus } from './stackStatus.ts'
 
 describe('stackRows', () => {
-  it('groups services by stack, sums tasks except those of jobs, and uses the worst status', () => {
+  it('groups services by stack, leaves jobs out of the task totals, and uses the worst service status', () => {
     const [auth, shop] = stackRows(
       [
         service({

@@ -8,14 +8,14 @@ export interface StackRow extends StackTotals {
   readonly name: string
   readonly services: readonly Service[]
   readonly networks: readonly Network[]
-  /** The total across all services. */
+  /** The number of task restarts across all services of the stack. */
   readonly restarts: number
   readonly restartsAtLeast: boolean
   /** True if a service that should be running has no running tasks. */
   readonly isDown: boolean
 }
 
-/** Sorted by name. */
+/** Returns one row per stack, sorted by name. */
 export function stackRows(services: readonly Service[], networks: readonly Network[]): readonly StackRow[] {
   const servicesOf = Map.groupBy(services, ({ stack }) => stack)
   const networksOf = Map.groupBy(networks, ({ stack }) => stack)

@@ -1,4 +1,4 @@
-// A stack has the worst status of any of its services.
+// The status of a stack is the worst status among its services.
 import { healthStatus, type LabeledStatus } from '../../ui/status.ts'
 import type { StackRow } from './stackRows.ts'
 

@@ -1,4 +1,5 @@
-// Fields for choosing a file source: pasted text, uploaded files, a folder on Swarmdeck's host or a Git repository.
+// Lets the user provide files in one of four ways: as pasted text, as an upload, from a folder on the
+// computer that runs Swarmdeck, or from a Git repository.
 import { FileButton, Button, SegmentedControl, Textarea } from '@mantine/core'
 import { GitFields } from '../../ui/GitFields.tsx'
 import { PathInput } from '../../ui/PathInput.tsx'

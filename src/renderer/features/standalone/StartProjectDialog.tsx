@@ -36,7 +36,7 @@ export function StartProjectDialog({ connectionId, control, project }: StartProj
   })
   const { values } = form
   const { name } = values
-  /** Variables that the files use but do not define. Non-null while the dialog asks the user for their values. */
+  /** Variables that the files use but do not define. While this is set, the dialog asks for their values. */
   const [missing, setMissing] = useState<MissingVariables | null>(null)
   const [uploadId, setUploadId] = useState<string | null>(null)
   const uploadSource = async () => {

@@ -9,7 +9,7 @@ import classes from './Storage.module.css'
 
 export interface FailedMountsProps {
   readonly connectionId: string
-  /** Set `volume` if the failures belong to different volumes. */
+  /** If the list covers several volumes, set `volume` on each failure to show which volume failed. */
   readonly failures: ReadonlyArray<VolumeFailure & { readonly volume?: string }>
 }
 

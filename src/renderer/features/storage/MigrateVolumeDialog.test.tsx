@@ -55,7 +55,7 @@ it('shows a name conflict on the name field', async () => {
   )
 })
 
-it('disables copying for the same share, and shows a nested copy error on its field', async () => {
+it('disables copying if both volumes use the same share, and shows a copy error on the checkbox', async () => {
   const refused = 'nas:/srv/data/web lies within nas:/srv/data: the copy would go into itself.'
   const previewed: ActionInput[] = []
   const shared = { ...data, kind: 'nfs', on: [on('node1'), on('node2')] }

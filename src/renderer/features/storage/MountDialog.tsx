@@ -18,14 +18,14 @@ import classes from './Storage.module.css'
 export interface MountDialogProps {
   readonly connectionId: string
   readonly control: DialogControl
-  /** The choices to offer if `service` is not set. */
+  /** The services that the user can choose from. Ignored if `service` is set. */
   readonly services?: readonly string[]
   readonly service?: string
-  /** If omitted, the dialog asks for the volume. */
+  /** The volume to mount. If omitted, the user enters a volume in the dialog. */
   readonly volume?: {
     readonly name: string
     readonly options: Readonly<Record<string, string>>
-    /** The saved network share to read the password from. The password in `options` is masked. */
+    /** The ID of the saved share that holds the password. `options` then contains only a placeholder for it. */
     readonly profile?: string | undefined
   }
 }

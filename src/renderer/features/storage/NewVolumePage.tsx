@@ -1,4 +1,5 @@
-// Defines a local, NFS or CIFS volume. A share is tested on every node before it is saved or used.
+// The form for a new local, NFS or CIFS volume. Before a network share can be saved or used, the user must
+// either test it on every node or skip the test.
 import { Button, TextInput, SegmentedControl, Select } from '@mantine/core'
 import { IconPlayerPlay, IconPlayerStop, IconDeviceFloppy } from '@tabler/icons-react'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
@@ -178,7 +179,7 @@ interface SaveShareDialogProps {
   readonly password: string
   /** The saved network share that was loaded into the form. Saving with the same name overwrites that share. */
   readonly profile: ShareProfile | null
-  /** Set if the share is untested or failed its test. */
+  /** The warning to show if the share has not been tested or has failed its test. */
   readonly warning: string | null
   readonly control: DialogControl
   readonly onSaved: (profile: ShareProfile) => void
@@ -254,15 +255,15 @@ function ShareTestPanel({
   const test = run.testedShare?.kind === kind ? run.test : null
   const missingInputReason =
     share === null ? 'Enter the share’s details first' : image === '' ? 'Enter an image' : null
-  // Offer the suggested fix only if the share has not been edited since the test.
+  // A failed test can suggest a fix. Offer that fix only if the share has not been edited since the test.
   const fix =
     test?.ended === true && JSON.stringify(run.testedShare) === JSON.stringify(share) ? test.fix : undefined
   const applyFix = () => {
     if (share === null) return
     if (share.kind === 'nfs' && fix?.kind === 'use-nfs3') {
       onChange({ nfsVersion: '3' })
-      run.begin({ share: { ...share, version: '3' }, password, profile, image })
-    } else run.begin({ share, password, profile, image, createFolder: true })
+      run.start({ share: { ...share, version: '3' }, password, profile, image })
+    } else run.start({ share, password, profile, image, createFolder: true })
   }
   return (
     <Panel
@@ -285,7 +286,7 @@ function ShareTestPanel({
               variant={test === null ? 'filled' : 'default'}
               leftSection={<IconPlayerPlay size={13} stroke={1.6} aria-hidden />}
               onClick={() => {
-                if (share !== null) run.begin({ share, password, profile, image })
+                if (share !== null) run.start({ share, password, profile, image })
               }}
             >
               Test on every node

@@ -1,4 +1,5 @@
-// Shows the result of testing a network share on each node. A failure has an explanation and Docker's original error.
+// Shows the result of testing a network share on each node. Failures are shown with an explanation and
+// Docker's original error.
 import type { MountOutcome, ShareTest, ShareTestLine } from '../../../shared/model/share.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'

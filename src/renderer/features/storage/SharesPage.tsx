@@ -1,4 +1,4 @@
-// Lists the saved shares, which can be reused for new volumes.
+// Lists the saved NFS and CIFS shares, which can be reused for new volumes.
 import { Button } from '@mantine/core'
 import { IconPlus } from '@tabler/icons-react'
 import { useQuery, useQueryClient, useMutation } from '@tanstack/react-query'

@@ -14,7 +14,7 @@ import classes from './Storage.module.css'
 export interface VolumeOnNodesProps {
   readonly connectionId: string
   readonly volume: Volume
-  /** True once every node has responded or failed. */
+  /** True once the request for volumes has succeeded or failed on every node. */
   readonly isComplete: boolean
   readonly isMeasuring: boolean
   readonly onMeasure: () => void

@@ -25,13 +25,13 @@ type Options = Readonly<Record<string, string>>
 export interface VolumeTargetPanelProps {
   /** Null until the share form is valid. */
   readonly options: Options | null
-  /** The saved network share to read the password from. The password in `options` is masked. */
+  /** The ID of the saved share that holds the password. `options` then contains only a placeholder for it. */
   readonly profile: string | undefined
-  /** The password that the user entered. In a stack, it is stored as a variable. */
+  /** The password that the user entered. If the volume is added to a stack, the password becomes a variable. */
   readonly password: string
-  /** Set if the share is untested or failed its test. */
+  /** The warning to show if the share has not been tested or has failed its test. */
   readonly warning?: string | null
-  /** Set if the share must be tested before it can be used. */
+  /** Explains why the buttons are disabled. Set while the share still needs to be tested. */
   readonly blockedReason?: string | null
   readonly onSkipTest?: () => void
 }
@@ -53,11 +53,11 @@ export function VolumeTargetPanel({
   onSkipTest,
 }: VolumeTargetPanelProps) {
   const form = useFormState({
-    initial: { way: 'stack', name: '' },
+    initial: { target: 'stack', name: '' },
     validate: (values) => validate(nameField, values),
     quietIfEmpty: ['name'],
   })
-  const { way } = form.values
+  const { target } = form.values
   const sectionProps = {
     name: form.data?.name ?? 'data',
     options: options ?? {},
@@ -74,7 +74,11 @@ export function VolumeTargetPanel({
     <Panel title="Use the volume">
       <div className={classes.form}>
         <TextInput label="Volume name" placeholder="shop_data" {...form.text('name')} spellCheck={false} />
-        <SegmentedControl aria-label="Where to use the volume" data={targetChoices} {...form.field('way')} />
+        <SegmentedControl
+          aria-label="Where to use the volume"
+          data={targetChoices}
+          {...form.field('target')}
+        />
         {warning !== null && (
           <div className={classes.warning}>
             <StatusLabel status="warn">{warning}</StatusLabel>
@@ -85,9 +89,9 @@ export function VolumeTargetPanel({
             )}
           </div>
         )}
-        {way === 'stack' && <AddToStackSection {...sectionProps} isDescribed={options !== null} />}
-        {way === 'service' && <MountInServiceSection {...sectionProps} />}
-        {way === 'nodes' && <CreateOnNodesSection {...sectionProps} />}
+        {target === 'stack' && <AddToStackSection {...sectionProps} showYaml={options !== null} />}
+        {target === 'service' && <MountInServiceSection {...sectionProps} />}
+        {target === 'nodes' && <CreateOnNodesSection {...sectionProps} />}
       </div>
     </Panel>
   )
@@ -106,8 +110,8 @@ function AddToStackSection({
   options,
   password,
   disabledReason,
-  isDescribed,
-}: SectionProps & { readonly isDescribed: boolean }) {
+  showYaml,
+}: SectionProps & { readonly showYaml: boolean }) {
   const { connection } = useCluster()
   const addToStack = useAddToStack(connection.id)
   const yaml = volumeYaml(name, options)
@@ -117,12 +121,12 @@ function AddToStackSection({
         Declare the volume in the stack’s file. Each node creates the volume automatically when a task starts
         there.
       </p>
-      {isDescribed && (
+      {showYaml && (
         <div className={classes.yamlBox}>
-          <pre className={classes.yaml} tabIndex={0} aria-label="Entry for a stack’s file">
+          <pre className={classes.yaml} tabIndex={0} aria-label="YAML for the stack file">
             {yaml.trimEnd()}
           </pre>
-          <CopyButton text={yaml} label="Copy the stack entry" />
+          <CopyButton text={yaml} label="Copy YAML" />
         </div>
       )}
       <div>

@@ -1,4 +1,4 @@
-// State and validation for the share form.
+// State and validation for the form that describes an NFS or CIFS share.
 import { share as shareSchema, sharePassword, type Share } from '../../../shared/model/share.ts'
 import { parseShareAddress } from '../../../shared/storage/parseShareAddress.ts'
 
@@ -49,7 +49,7 @@ export function fieldsFromAddress(text: string): Partial<ShareForm> | null {
 export type ParsedShareForm =
   { readonly share: Share; readonly password: string } | { readonly errors: Readonly<Record<string, string>> }
 
-/** Returns the parsed share, or errors by field. For a local volume, returns neither a share nor any errors. */
+/** Returns the parsed share, or errors by field. A local volume has no share, so it yields empty `errors`. */
 export function parseShareForm(form: ShareForm): ParsedShareForm {
   const { kind, server, path, share, user, domain, readOnly, retry, extra } = form
   if (kind === 'local') return { errors: {} }

@@ -9,7 +9,7 @@ export const shareProfilesQuery = (client: Client) =>
     queryFn: ({ signal }) => client.volumes.profiles({}, { signal }),
   })
 
-/** The default helper image for share tests and volume copies. */
+/** Fetches the default image for the helper containers that test shares and copy volumes. */
 export const testImageQuery = (client: Client, connectionId: string) =>
   queryOptions({
     queryKey: ['c', connectionId, 'small-image'],

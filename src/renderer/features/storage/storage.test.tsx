@@ -178,7 +178,7 @@ describe('a new volume', () => {
     await userEvent.type(screen.getByRole('textbox', { name: 'Export' }), '/srv/site')
   }
 
-  it('is tested on every node, with metrics or an explanation and Docker’s error', async () => {
+  it('is tested on every node, and shows either the measured speed or the reason for the failure', async () => {
     renderCluster(<NewVolumePage />, { answers })
     await screen.findByDisplayValue('busybox:1.36')
     expect(screen.getByRole('button', { name: 'Test on every node' })).toHaveAccessibleDescription(
@@ -195,7 +195,7 @@ describe('a new volume', () => {
     expect(await accessibilityFindings()).toEqual([])
   })
 
-  it('shows the stack’s entry and the docker command, and never the password', async () => {
+  it('shows the stack YAML and the docker command without the password', async () => {
     renderCluster(<NewVolumePage />, { answers })
     await userEvent.click(screen.getByRole('radio', { name: 'CIFS' }))
     await userEvent.type(screen.getByRole('textbox', { name: 'Server' }), 'files')
@@ -203,7 +203,7 @@ describe('a new volume', () => {
     await userEvent.type(screen.getByRole('textbox', { name: 'User' }), 'web')
     await userEvent.type(screen.getByLabelText('Password'), 'hunter2')
     await userEvent.type(screen.getByRole('textbox', { name: 'Volume name' }), 'team')
-    expect(screen.getByLabelText('Entry for a stack’s file')).toHaveTextContent('password=${SHARE_PASSWORD}')
+    expect(screen.getByLabelText('YAML for the stack file')).toHaveTextContent('password=${SHARE_PASSWORD}')
     await userEvent.click(screen.getByRole('radio', { name: 'On nodes' }))
     expect(screen.getByRole('group', { name: 'Docker command' })).toHaveTextContent('password=…')
     expect(document.body.textContent).not.toContain('hunter2')

@@ -12,7 +12,7 @@ export interface ShareTestRun {
   /** True if the user stopped the test early. Some nodes then have no result. */
   readonly stopped: boolean
   readonly error: AppErrorData | null
-  readonly begin: (input: {
+  readonly start: (input: {
     readonly share: Share
     readonly password: string
     readonly profile: string | undefined
@@ -22,7 +22,7 @@ export interface ShareTestRun {
   readonly stop: () => void
 }
 
-type TestState = Omit<ShareTestRun, 'begin' | 'stop'>
+type TestState = Omit<ShareTestRun, 'start' | 'stop'>
 const idle: TestState = { testedShare: null, test: null, running: false, stopped: false, error: null }
 
 export function useShareTest(connectionId: string): ShareTestRun {
@@ -30,7 +30,7 @@ export function useShareTest(connectionId: string): ShareTestRun {
   const [state, setState] = useState<TestState>(idle)
   const control = useRef<AbortController | null>(null)
   useEffect(() => () => control.current?.abort(), [])
-  const begin = useCallback<ShareTestRun['begin']>(
+  const start = useCallback<ShareTestRun['start']>(
     ({ share, password, profile, image, createFolder }) => {
       control.current?.abort()
       const controller = new AbortController()
@@ -58,7 +58,7 @@ export function useShareTest(connectionId: string): ShareTestRun {
     control.current?.abort()
     setState((before) => ({ ...before, running: false, stopped: true }))
   }, [])
-  return { ...state, begin, stop }
+  return { ...state, start, stop }
 }
 
 async function follow(

@@ -18,7 +18,7 @@ export function volumeStatus(volume: Volume): LabeledStatus {
   return { status: 'idle', word: 'Unused' }
 }
 
-/** Shown on the second line of a volume's row. Null if the volume is healthy. */
+/** Returns the text for the second line of a volume's row, or null if the volume is healthy. */
 export function describeVolumeProblem(volume: Volume): string | null {
   const { failures, differs, drifted, space, shareProblem } = volume
   if (shareProblem !== undefined) return `The share is not responding: ${shareProblem}`
@@ -52,13 +52,13 @@ const optionLabels: Readonly<Record<string, string>> = {
   driver: 'the driver',
   password: 'the password',
 }
-/** For example, `the mount options and the device differ`. */
+/** Names the settings that differ between nodes, as in `the mount options and the device differ`. */
 export const formatDifferences = (differs: readonly string[]): string => {
   const isSingular = differs.length === 1 && differs[0] !== 'o'
   return `${formatList(differs.map((key) => optionLabels[key] ?? key))} ${isSingular ? 'differs' : 'differ'}`
 }
 
-/** For example, `10.0.0.5:/srv/data`. Null for a plain local volume. */
+/** Returns the address of the share, such as `10.0.0.5:/srv/data`, or null for a plain local volume. */
 export function sourceOf({ on, services }: Volume): string | null {
   const options = on[0]?.options ?? services[0]?.options ?? {}
   return shareAddress(options) ?? mountOption(options, 'addr')
@@ -76,13 +76,13 @@ export const getDataLocations = (
   ),
 ]
 
-/** For example, `12 GiB of 2 TiB free`. Null if the volume is not a mounted network share. */
+/** Returns text such as `12 GiB of 2 TiB free`, or null if the volume is not a mounted network share. */
 export const freeSpaceLabel = ({ space }: Volume): string | null =>
   space === undefined
     ? null
     : `${formatBytes(space.freeBytes ?? 0)} of ${formatBytes(space.totalBytes ?? 0)} free`
 
-/** The total across the nodes that reported a size, or null if none did. */
+/** Adds up the volume's size on all nodes. Returns null if no node reported a size. */
 export function formatVolumeSize({ on }: Volume): string | null {
   const sizes = on.flatMap(({ sizeBytes }) => sizeBytes ?? [])
   if (sizes.length === 0) return null

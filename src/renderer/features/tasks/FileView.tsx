@@ -12,7 +12,7 @@ import { contentView } from '../secrets/ConfigContent.tsx'
 import { fetchFile } from './transfer.ts'
 import classes from './Tasks.module.css'
 
-/** Larger files can only be downloaded. */
+/** Files above this size are not displayed and can only be downloaded. */
 const MAX_PREVIEW_BYTES = 2 * 2 ** 20
 
 export interface FileViewProps {

@@ -100,7 +100,10 @@ function useAddresses(connectionId: string, { id, containerId }: Task): readonly
   return data
 }
 
-/** Metrics are stored by task name. A replacement task keeps the name, so the chart includes its predecessors. */
+/**
+ * Draws the usage of the last 15 minutes. Metrics are stored by task name, and a replacement task reuses the
+ * name, so the chart also covers earlier tasks in the same slot.
+ */
 function Trend({ connectionId, task, of: metric }: TaskFactsProps & { readonly of: 'cpu' | 'memory' }) {
   const { data } = useQuery(
     metricsQuery(useClient(), connectionId, { kind: 'service', id: task.serviceId }, '15m'),

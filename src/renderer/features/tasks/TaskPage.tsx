@@ -110,7 +110,7 @@ function Detail({ service, task, tasks, connectionId }: DetailProps) {
       <DetailTabs
         current={tab}
         href={tabHref}
-        // Do not activate tabs on focus, or moving past the Terminal tab with the arrow keys would open a shell.
+        // If tabs were activated on focus, moving past the Terminal tab with the arrow keys would open a shell.
         activateOnFocus={false}
         onChange={(next) => {
           const terminal = terminalOnPage.get()
@@ -257,7 +257,7 @@ function TaskNotice({ service, task, slotTasks, connectionId }: TaskNoticeProps)
   )
 }
 
-/** The equivalent Docker command for a tab. Container commands work only on the task's node. */
+/** Returns the Docker CLI equivalent of a tab. `docker top` must run on the task's node, so the node is named. */
 const commandsOf = (
   tab: 'processes' | 'inspect',
   { id, containerId }: Task,
@@ -274,7 +274,7 @@ interface TaskHistoryProps {
   readonly tasks: readonly Task[] | null
 }
 
-/** Lists the tasks that ran in one slot, newest first, with the last log lines of the exited tasks. */
+/** Lists the tasks that ran in one slot, newest first. Also shows the last log lines of failed tasks. */
 function TaskHistory({ service, name, tasks }: TaskHistoryProps) {
   const hasExits = useMemo(() => tasks?.some(({ phase }) => phase === 'failed') ?? false, [tasks])
   return (

@@ -22,7 +22,7 @@ import { TerminalSettings } from '../terminals/TerminalSettings.tsx'
 import { openTerminal, useTerminals } from '../terminals/useTerminals.ts'
 import classes from './Tasks.module.css'
 
-/** Moves the page's terminal to the dock on unmount. */
+/** When the task page unmounts, moves its terminal to the dock at the bottom of the window. */
 export function useTerminalOnPage(): void {
   useEffect(() => () => terminalOnPage.set(null), [])
 }
@@ -77,7 +77,7 @@ export function TaskTerminal({ connectionId, task }: TaskTerminalProps) {
       return isAlive && target.id === task.id && id !== pageTerminalId
     }) ?? null
   const moveToPage = ({ id }: Terminal): void => {
-    // Close the dock if it would be empty.
+    // Close the dock if its only terminal is moving to the page.
     if (terminals?.length === 1) changeDock({ isOpen: false })
     showOnPage(id)
     setOpening(false)
@@ -155,7 +155,7 @@ interface ToolsProps {
   readonly onSearch: () => void
 }
 
-/** Shown at the right end of the tab bar. */
+/** The terminal's toolbar, shown at the right end of the tab bar. */
 function TerminalTools({ terminal, onSearch }: ToolsProps) {
   const close = useCloseTerminal(false)
   const moveToDock = () => {

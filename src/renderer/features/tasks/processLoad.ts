@@ -1,6 +1,6 @@
 // Estimates the current CPU usage of each process. `ps` reports only total CPU time in whole seconds, so the
 // estimate uses the difference between two readings.
-// Until the readings are far enough apart, the average over the lifetime of the process is used.
+// Until two readings are far enough apart, the estimate is the average over the lifetime of the process.
 import type { ContainerProcess } from '../../../shared/model/process.ts'
 
 export interface ProcessReading {
@@ -9,7 +9,7 @@ export interface ProcessReading {
   readonly processes: readonly ContainerProcess[]
 }
 
-/** The minimum time between two compared readings. Shorter intervals are too imprecise. */
+/** Readings must be at least this far apart to be compared, because CPU time is rounded to whole seconds. */
 const MIN_INTERVAL_MS = 9_000
 export const WINDOW_MS = 20_000
 

@@ -1,4 +1,4 @@
-// Finds the task that a URL refers to. The URL contains either a task ID or a slot.
+// Finds the task that a URL refers to. The URL contains either a task ID or a slot (the replica number).
 // A URL with a slot keeps working after the task is replaced.
 import type { Task } from '../../../shared/model/task.ts'
 
@@ -9,7 +9,7 @@ import type { Task } from '../../../shared/model/task.ts'
 export const slotKeyOf = (task: Pick<Task, 'id' | 'slot' | 'nodeId'>): string =>
   task.slot === null ? (task.nodeId ?? task.id) : String(task.slot)
 
-/** Prefers a running task, and falls back to the newest. */
+/** Returns the running task in the slot. If none is running, returns the newest task. */
 export function findCurrentTask(tasks: readonly Task[], slotKey: string): Task | null {
   const inSlot = tasks
     .filter((task) => slotKeyOf(task) === slotKey)

@@ -9,11 +9,11 @@ import type { OnProgress, Progress } from './transfer.ts'
 import classes from './Tasks.module.css'
 
 let transferCount = 0
-/** Transfers that finish within this time show no notification. */
+/** Transfers that finish within this time show no progress notification. */
 const NOTIFY_AFTER_MS = 400
 
 /**
- * Shows errors in a notification instead of throwing them.
+ * Runs `work` and shows its progress. Errors are shown in a notification instead of being thrown.
  * @param title for example, `Downloading access.log`
  * @returns the result of `work`, or null if it failed or was canceled
  */

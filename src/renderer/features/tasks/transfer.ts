@@ -18,7 +18,7 @@ export interface Progress {
 
 export type OnProgress = (progress: Progress) => void
 
-/** Chunks are merged into blobs of this size, which the browser can move to disk. */
+/** Downloaded chunks are merged into blobs of this size, because the browser can move blobs out of memory. */
 const BLOB_BATCH_BYTES = 32 * 2 ** 20
 
 /** Downloads a file or folder from a container. Throws `cancelled` if the signal aborts. */
@@ -104,7 +104,10 @@ interface Uploader {
   readonly tasks: Pick<Client['tasks'], 'upload' | 'uploadPiece' | 'uploadEnd' | 'uploadCancel'>
 }
 
-/** @returns the names of files that already exist in the container. If there are any, nothing is uploaded. */
+/**
+ * Uploads files to a container and returns an empty list. If some of the files already exist and `replace` is
+ * false, uploads nothing and returns their names.
+ */
 export async function sendFiles(
   client: Uploader,
   asked: TaskRef & { readonly folder: string; readonly replace: boolean },
@@ -130,7 +133,7 @@ export async function sendFiles(
         const chunk = file.slice(offset, offset + UPLOAD_CHUNK_BYTES)
         const base64 = await encodeBase64(chunk)
         const sending = send(id, chunk, base64)
-        sending.catch(() => {}) // the first failure is thrown below
+        sending.catch(() => {}) // Avoids an unhandled rejection. The promise is awaited below.
         inFlight.push(sending)
         if (inFlight.length >= MAX_CHUNKS_IN_FLIGHT) await inFlight.shift()
       }

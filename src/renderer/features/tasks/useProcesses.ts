@@ -20,7 +20,7 @@ export interface Processes {
 
 const none: readonly ProcessReading[] = []
 
-/** @param isWatched whether to poll. If false, the hook keeps returning the last result. */
+/** @param shouldPoll if false, the hook stops polling and keeps returning the last result */
 export function useProcesses(connectionId: string, taskId: string, isWatched: boolean): Processes {
   const client = useClient()
   const { data, dataUpdatedAt, error, refetch } = useQuery({

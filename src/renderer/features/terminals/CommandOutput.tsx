@@ -1,4 +1,4 @@
-// The output and exit code of a command, for each task that it ran in.
+// Shows a command's output and exit code for each task in which the command ran.
 import { useLayoutEffect, useRef } from 'react'
 import type { CommandResult } from '../../../shared/model/operation.ts'
 import { CopyButton } from '../../ui/CopyButton.tsx'

@@ -1,4 +1,4 @@
-// The banner for a terminal whose shell has exited or whose node is not responding. The output stays readable.
+// Shows a banner below a terminal's output if the shell has exited or failed, or its node is not responding.
 import { Button } from '@mantine/core'
 import { IconRefresh, IconTerminal2 } from '@tabler/icons-react'
 import { Link } from 'react-router'

@@ -35,7 +35,7 @@ import { terminalNote, terminalStatus } from './terminalStatus.ts'
 import { useTerminals } from './useTerminals.ts'
 import classes from './Terminals.module.css'
 
-/** @param connectionId the current cluster. Terminals in other clusters show their cluster's name. */
+/** @param connectionId the current cluster. Terminals from other clusters are labeled with their cluster name. */
 export function TerminalDock({ connectionId }: { readonly connectionId: string | null }) {
   const all = useTerminals()
   const pageTerminalId = useLiveValue(terminalOnPage)

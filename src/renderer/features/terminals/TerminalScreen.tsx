@@ -1,4 +1,5 @@
-// Renders a terminal with xterm. The main process owns the session, so this view can mount and unmount freely.
+// Renders a terminal with xterm. The shell session runs in the backend, so it continues when this component
+// unmounts.
 import '@xterm/xterm/css/xterm.css'
 import { ActionIcon, TextInput, useComputedColorScheme } from '@mantine/core'
 import { FitAddon } from '@xterm/addon-fit'
@@ -62,7 +63,7 @@ export default function TerminalScreen({ id, name, isSearching, onSearching, onF
       minimumContrastRatio: 4.5,
       // This option also sets the scrollbar width.
       overviewRuler: { width: 8 },
-      // Most Mac keyboard layouts need Option to type |, [, ], {, }, @ or ~.
+      // Do not treat Option as Meta, because many Mac keyboard layouts need it to type |, [, ], {, }, @ or ~.
       macOptionIsMeta: false,
       theme: getTerminalTheme('light'),
       linkHandler: { activate: (_event, address) => askToOpen(address) },
@@ -99,7 +100,8 @@ export default function TerminalScreen({ id, name, isSearching, onSearching, onF
         onItem: (item) => {
           if (item.kind === 'screen') {
             xterm.reset()
-            // Restore the screen snapshot at its original size, then resize the terminal to fit its parent element.
+            // The backend sent a snapshot of the screen. Write it at its original size, so that lines wrap
+            // correctly. The terminal is fitted to its parent element afterward.
             xterm.resize(item.size.cols, item.size.rows)
           }
           return new Promise<void>((resolve) => {
@@ -123,7 +125,7 @@ export default function TerminalScreen({ id, name, isSearching, onSearching, onF
         },
       })
     }
-    // xterm measures the character width only once, so wait for the font.
+    // xterm measures the character width only once, so open the terminal after the font has loaded.
     void Promise.allSettled([document.fonts?.load(`12px ${font}`)]).then(open)
     return () => {
       isDisposed = true
@@ -229,7 +231,10 @@ function Search({ scheme, view: { search }, onClose }: SearchProps) {
   )
 }
 
-/** The shell receives all keys, including Tab, Esc and Ctrl+K. Only dock shortcuts reach the page. */
+/**
+ * Returns true if xterm should send the key to the shell. This includes Tab, Esc and Ctrl+K. The exceptions are
+ * the shortcuts for the dock, font size, search, copy and paste, and all ⌘ shortcuts on a Mac.
+ */
 function passToShell(event: KeyboardEvent, xterm: Xterm, search: () => void): boolean {
   if (isDockKey(event)) return false
   const step = fontStep(event)
@@ -273,7 +278,10 @@ function askToOpen(address: string): void {
   ))
 }
 
-/** Stops xterm from replying to device and cursor queries, because the main process already replies to them. */
+/**
+ * Programs can query a terminal with escape sequences, for example to get the cursor position. The backend
+ * already replies to these queries, so xterm must not send a second reply.
+ */
 function suppressQueryReplies({ parser }: Xterm): void {
   const handled = () => true
   for (const prefix of [undefined, '?'] as const)
@@ -286,8 +294,8 @@ function suppressQueryReplies({ parser }: Xterm): void {
 }
 
 /**
- * Reports an error to the user. Ignores errors from a closed terminal. Also ignores a lost backend connection,
- * which a banner already reports.
+ * Reports an error to the user, with two exceptions: the terminal has already been closed, or the connection to
+ * the backend is lost. A banner already reports a lost connection.
  */
 function reportUnexpectedError(error: unknown): void {
   const isKnown =

@@ -1,5 +1,5 @@
 // Lets the user set the font size of a terminal. A container terminal also has shell and user settings.
-// Changing either of those two settings starts a new shell.
+// Changing the shell or the user starts a new shell.
 import { ActionIcon, Autocomplete, Button, Popover, Tooltip, type ComboboxParsedItem } from '@mantine/core'
 import { IconMinus, IconPlus, IconSettings } from '@tabler/icons-react'
 import { useState } from 'react'
@@ -31,7 +31,7 @@ export function TerminalSettings({ terminal }: { readonly terminal: Terminal }) 
       </Popover.Target>
       <Popover.Dropdown>
         <FontSize />
-        {/* A node terminal always uses the connection's user and login shell. */}
+        {/* The shell and user of a node terminal cannot be changed, because the connection determines them. */}
         {terminal.target.kind === 'task' && <Form terminal={terminal} onDone={() => setOpen(false)} />}
       </Popover.Dropdown>
     </Popover>

@@ -21,7 +21,7 @@ export interface Dock {
 export const terminalOnPage = liveValue<string | null>(null)
 
 export const MIN_HEIGHT_PX = 120
-/** A fraction of the window height. */
+/** The maximum height of the dock, as a fraction of the window height. */
 export const MAX_HEIGHT_RATIO = 0.6
 
 const STORAGE_KEY = 'swarmdeck.terminals'

@@ -1,5 +1,5 @@
-// Sends terminal input one chunk at a time, waiting for each acknowledgment. This preserves key order on any transport
-// and applies backpressure to long pastes.
+// Sends terminal input one chunk at a time, and waits until each chunk is acknowledged. This keeps keystrokes
+// in order on any transport, and prevents a long paste from flooding the backend.
 import { MAX_INPUT_CHARS } from '../../../shared/contract/terminals.ts'
 
 export function createInputQueue(

@@ -3,7 +3,7 @@ import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
 import { startBufferingKeys, takeBufferedKeys } from './keyBuffer.ts'
 
-it('buffers keys in order until they are taken, except keys typed into a field', async () => {
+it('buffers keystrokes in order, except for keystrokes typed into a form field', async () => {
   const user = userEvent.setup()
   const onPage = vi.fn()
   render(

@@ -10,7 +10,7 @@ test('a terminal intercepts only the copy, paste, search and font size shortcuts
   expect(isCopy(press('C', { shiftKey: true }), false)).toBe(true)
   expect([isPaste(press('v')), isPaste(press('V', { shiftKey: true }))]).toEqual([false, true])
   expect([isSearch(press('f')), isSearch(press('F', { shiftKey: true }))]).toEqual([false, true])
-  // The last key is the shell's undo shortcut.
+  // Ctrl+_ is the shell's undo shortcut, so it must not change the font size.
   const keys = [press('+'), press('='), press('-'), press('0'), press('_', { shiftKey: true })]
   expect(keys.map(fontStep)).toEqual([1, 1, -1, 0, null])
   expect(fontStep(press('+', { ctrlKey: false }))).toBeNull()

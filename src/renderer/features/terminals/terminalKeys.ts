@@ -5,7 +5,10 @@ import { isMac } from '../frame/shortcuts.ts'
 export const isToggle = (event: KeyboardEvent): boolean =>
   event.ctrlKey && !event.altKey && !event.metaKey && event.code === 'Backquote'
 
-/** Returns the digit for Alt+1–9, or null for other keys. Macs use ⌘ instead, because Option+digit types characters. */
+/**
+ * Returns the digit of the shortcuts Alt+1 to Alt+9, or null for other keys. On a Mac, the modifier is ⌘,
+ * because Option with a digit types a special character.
+ */
 export function getTerminalNumber(event: KeyboardEvent, onMac = isMac): number | null {
   const digit = /^Digit([1-9])$/.exec(event.code)?.[1]
   const hasExactModifiers =
@@ -19,12 +22,15 @@ export const isShortcut = (event: KeyboardEvent, onMac = isMac): boolean =>
 
 export const isFocusSwitch = (event: KeyboardEvent): boolean => event.key === 'F6'
 
-/** Returns the font size step: 1 for Ctrl+plus, -1 for Ctrl+minus, 0 for Ctrl+0, and null otherwise. Macs use ⌘. */
+/**
+ * Returns 1 for Ctrl+plus (larger text), -1 for Ctrl+minus (smaller text), 0 for Ctrl+0 (reset), and null for
+ * other keys. On a Mac, the modifier is ⌘.
+ */
 export function fontStep(event: KeyboardEvent): number | null {
   const isCommand = isMac ? event.metaKey && !event.ctrlKey : event.ctrlKey && !event.metaKey
   if (!isCommand || event.altKey) return null
   if (event.key === '+' || event.key === '=') return 1
-  // Ctrl+Shift+- is the shell's undo shortcut, so it is not matched.
+  // Do not match `_` (Ctrl+Shift+minus), which is the shell's undo shortcut.
   if (event.key === '-') return -1
   return event.key === '0' ? 0 : null
 }

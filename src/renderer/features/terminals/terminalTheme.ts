@@ -1,10 +1,10 @@
-// Maps the theme's color roles to an xterm theme.
+// Builds an xterm theme from the colors of the app's theme.
 import type { ITheme } from '@xterm/xterm'
 import { roles, type Role } from '../../theme/colorRoles.ts'
 
 /**
- * @param isSearching true during a search. The current match is shown as the selection, so the selection must
- * stay visible while the terminal does not have focus.
+ * @param isSearching true while the search field is open. xterm selects the current match, so the selection must
+ * stay visible even though the search field has focus.
  */
 export function getTerminalTheme(scheme: 'light' | 'dark', isSearching = false): ITheme {
   const color = (role: Role): string => roles[role][scheme]

@@ -24,7 +24,7 @@ export function useTerminals(): readonly Terminal[] | null {
 }
 
 /**
- * Throws the same errors as `terminals.open`.
+ * Opens a terminal, and buffers keystrokes until it is ready. Errors from `terminals.open` are passed on.
  * @param show a callback that displays and focuses the terminal
  */
 export async function openTerminal(
@@ -34,7 +34,7 @@ export async function openTerminal(
 ): Promise<void> {
   startBufferingKeys()
   try {
-    // The terminal is resized once it renders.
+    // This is only an initial size. The terminal is resized when it renders.
     const { id } = await client.terminals.open({ ...asked, size: { cols: 100, rows: 24 } })
     show(id)
     if (dock.get().focus === id) return
@@ -48,7 +48,7 @@ export async function openTerminal(
   }
 }
 
-/** Opens a terminal and shows it in the dock. */
+/** Returns a function that opens a terminal in the dock. */
 export function useOpenTerminal(): (connectionId: string, target: TerminalTarget) => void {
   const client = useClient()
   return useCallback(

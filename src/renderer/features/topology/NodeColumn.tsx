@@ -1,4 +1,5 @@
-// Draws nodes as cards with their tasks and load, or as compact rows if there are many.
+// Draws the node column of the topology map. Each node is a card with its tasks and resource usage. If the
+// cards do not fit, each node is a compact row.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { useMetrics } from '../../api/metrics.ts'
@@ -86,7 +87,7 @@ function NodeCard({ row, node, topology, layout, focus }: NodeProps) {
   const tasks = topology.tasksByNode.get(row.id) ?? []
   const state = nodeState(node, focus)
   const isTall = row.height >= 62
-  // Reserve enough width that the CPU and memory text does not overlap the task cells.
+  // Reserve enough width for the CPU and memory text, so that it does not overlap the task hexagons.
   const textWidth = Math.max(width * 0.39, 136)
   const name = fitText(row.name, textWidth - 34, 13, 600, 'middle')
   const status = node === undefined ? null : nodeStatus(node)
@@ -174,10 +175,10 @@ function NodeLoad({
   readonly y: number
   readonly isNarrow: boolean
 }) {
-  const matching = useMetrics().nodes.get(node.id)
+  const metrics = useMetrics().nodes.get(node.id)
   const warnAt = useWarningThresholds(node.id)
   const shares = (['cpu', 'memory'] as const).flatMap((of) => {
-    const percent = matching === undefined ? null : nodePercent(matching, of)
+    const percent = metrics === undefined ? null : nodePercent(metrics, of)
     return percent === null ? [] : [{ of, percent }]
   })
   return (
@@ -195,7 +196,7 @@ function NodeLoad({
   )
 }
 
-/** `shop_api.3` → `api.3`. Also strips the node id from the name of a global task. */
+/** Shortens a task name, such as `shop_api.3` to `api.3`. Also removes the node ID from a global task's name. */
 const withoutStack = (name: string): string => name.replace(/^[^_.]*_/, '').replace(/\.[a-z0-9]{25}$/, '')
 
 function NodeLine({ row, node, zone, topology, layout, focus }: NodeProps & { readonly zone: string }) {

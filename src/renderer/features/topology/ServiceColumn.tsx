@@ -8,7 +8,7 @@ import { fitText } from './fitText.ts'
 import type { MapHighlight, LinkedService } from './topology.ts'
 import classes from './Topology.module.css'
 
-/** Width of the stack name to the left of its services. */
+/** Returns the width to reserve for the stack name, which is drawn to the left of the stack's services. */
 const labelWidthOf = (width: number): number => (width < 300 ? 78 : 92)
 
 export function Stack({ box, ...drawing }: MapContext & { readonly box: StackBox }) {

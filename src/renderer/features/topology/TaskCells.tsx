@@ -1,4 +1,4 @@
-// Draws tasks as hexagons and highlights the selected ones. Falls back to a bar if they do not fit.
+// Draws tasks as hexagons and highlights the selected tasks.
 import type { Task } from '../../../shared/model/task.ts'
 import { HoneycombCell } from '../../ui/HoneycombCell.tsx'
 import { layoutHoneycomb, hexagonPath } from '../../ui/hexagon.ts'
@@ -35,7 +35,7 @@ export interface TaskCellsProps {
 export function TaskCells({ tasks, focus, x, y, width, height, radius, fromRight = false }: TaskCellsProps) {
   if (tasks.length === 0) return null
   const sizes = [radius, radius * 0.75, 4.4, 3.4].filter((size) => size <= radius)
-  // Skip the layout if the cells clearly cannot fit.
+  // Do not compute a layout if there are clearly too many hexagons for the available space.
   const isTooMany = tasks.length > (width / 6) * Math.max(1, height / 5)
   const fitting = (isTooMany ? [] : sizes)
     .map((size) => ({ size, layout: layoutHoneycomb(tasks.length, size, width) }))

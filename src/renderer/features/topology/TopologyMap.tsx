@@ -1,5 +1,5 @@
 // Draws networks, services and nodes in three columns, joined by lines.
-// The map is a single tab stop. Arrow keys move within a column or along a line.
+// The map is a single tab stop. The arrow keys move within a column or to a connected item in the next column.
 // Enter opens an item, and Esc clears the selection.
 import { memo, useLayoutEffect, useMemo, useRef, type KeyboardEvent, type RefObject } from 'react'
 import { formatCount, formatPlural } from '../../ui/format.ts'
@@ -14,7 +14,7 @@ import classes from './Topology.module.css'
 export interface TopologyMapProps {
   readonly topology: Topology
   readonly layout: Layout
-  /** The visible vertical range in pixels, including some overscan. */
+  /** `from` and `to` are the vertical range to render, in pixels. The range extends a little past the viewport. */
   readonly from: number
   readonly to: number
   readonly focus: MapHighlight | null
@@ -53,7 +53,7 @@ export const TopologyMap = memo(function TopologyMap(props: TopologyMapProps) {
       case 'Home':
       case 'End': {
         event.preventDefault()
-        // The first arrow key press selects the focused item.
+        // If the focused item is not selected yet, select it instead of moving to a neighbor.
         const next = selectedKey === key ? findNeighbor(topology, layout, key, event.key) : key
         if (next === null || next === selectedKey) return
         shouldMoveFocus.current = true

@@ -124,7 +124,7 @@ function MapView({ topology, facets, end }: ViewProps) {
   )
   const focus = useMemo(() => highlightOf(topology, selected, filter), [topology, selected, filter])
 
-  // Keep the order while the page is open, so that added or removed items do not shift the others.
+  // Keep the order of the map's items while the page is open, so that they do not move when the swarm changes.
   const [savedOrder, setSavedOrder] = useState(() => createItemOrder(topology))
   const itemOrder = useMemo(() => extendItemOrder(savedOrder, topology), [savedOrder, topology])
   if (itemOrder !== savedOrder) setSavedOrder(itemOrder)
@@ -240,7 +240,10 @@ const TRAY_HEIGHT_PX = 48
 const SCROLL_STEP_PX = 200
 const NO_EXPANDED_GROUPS: readonly string[] = []
 
-/** Returns the stacks or zones to expand. They stay expanded when the user selects an item in another column. */
+/**
+ * Returns the stacks or zones to expand: the group of the selected item, and the groups that match the filter.
+ * A group stays expanded when the selection moves to another column.
+ */
 function useExpandedGroups(
   selected: MapItemRef | null,
   selectedGroup: string | null,

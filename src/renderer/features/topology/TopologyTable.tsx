@@ -1,4 +1,4 @@
-// The table view of the map: one row per service, with its networks and nodes.
+// Shows the topology as a table, with one row per service and columns for its networks and nodes.
 import type { ReactNode } from 'react'
 import { useMemo } from 'react'
 import { address } from '../../api/addresses.ts'

@@ -2,7 +2,7 @@
 let canvasContext: CanvasRenderingContext2D | null | undefined
 const widths = new Map<string, number>()
 
-/** Width in pixels, in the app's font. */
+/** Measures the width of the text in pixels, using the app's font. */
 function widthOf(text: string, size: number, weight: number): number {
   const key = `${weight} ${size} ${text}`
   const cached = widths.get(key)
@@ -18,7 +18,7 @@ function widthOf(text: string, size: number, weight: number): number {
 
 /**
  * Truncates the text with an ellipsis if it does not fit.
- * @param cut use `middle` for hostnames, which often differ only at the end
+ * @param cut where to put the ellipsis. Use `middle` for hostnames, which often differ only at the end.
  */
 export function fitText(
   text: string,

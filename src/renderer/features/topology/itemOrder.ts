@@ -46,7 +46,7 @@ export const createItemOrder = memoize(({ networks, services, nodes }: Topology)
   }
 })
 
-/** Appends new items. Returns the same object if there are none. */
+/** Appends the items that are new in `topology`. Returns `previous` itself if there are no new items. */
 export function extendItemOrder(previous: ItemOrder, topology: Topology): ItemOrder {
   const join = (kept: readonly Slot[], current: readonly Slot[]): readonly Slot[] => {
     const knownIds = new Set(kept.map(({ id }) => id))
@@ -66,11 +66,11 @@ export function extendItemOrder(previous: ItemOrder, topology: Topology): ItemOr
 /** Whether items were added or removed since the order was created. */
 export function isOutOfOrder(order: ItemOrder, { networks, services, nodes }: Topology): boolean {
   const { initialCounts } = order
-  const kept = order.stacks.reduce((sum, each) => sum + each.services.length, 0)
+  const serviceSlotCount = order.stacks.reduce((sum, each) => sum + each.services.length, 0)
   return (
     order.networks.length !== initialCounts.networks ||
     order.nodes.length !== initialCounts.nodes ||
-    kept !== initialCounts.services ||
+    serviceSlotCount !== initialCounts.services ||
     networks.length !== initialCounts.networks ||
     nodes.length !== initialCounts.nodes ||
     services.length !== initialCounts.services

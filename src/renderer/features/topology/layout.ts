@@ -1,16 +1,16 @@
 // Computes the layout of the topology map in pixels. The three columns fill the available height.
-// Rows shrink as the number of items grows. If the rows still do not fit, groups are collapsed.
+// Rows shrink as the number of items grows. In a large swarm, stacks and zones are collapsed to one row each.
 import { byName } from '../../../shared/text/naturalSort.ts'
 import type { ItemOrder, StackSlots } from './itemOrder.ts'
 import { idOfGroup, keyOf, zoneOf, type MapItemRef, type Topology } from './topology.ts'
 
 /** With more services than this, stacks are collapsed. */
 const MAX_EXPANDED_SERVICES = 30
-/** With more services than this, drawing all network lines would be unreadable. */
+/** With more services than this, only the selected item's lines are drawn, to keep the map readable. */
 const MAX_SERVICES_WITH_LINES = 40
 
 export interface Row {
-  /** The selection key. Null for the placeholder of a removed item. */
+  /** Identifies the item, as in `service:shop_api`. Null if the row is the placeholder for a removed item. */
   readonly key: string | null
   readonly id: string
   readonly name: string
@@ -26,7 +26,7 @@ export interface StackBox {
   readonly isOpen: boolean
   readonly services: readonly Row[]
 }
-/** Nodes that share a panel. `zone` is empty if the nodes are not grouped. */
+/** Nodes that are drawn in the same box. `zone` is empty if the nodes are not grouped by zone. */
 export interface NodeGroup {
   readonly zone: string
   readonly y: number
@@ -56,7 +56,7 @@ export interface Layout {
    * in a collapsed stack has no entry.
    */
   readonly centerYs: ReadonlyMap<string, number>
-  /** Keyboard navigation order for each column. */
+  /** The item keys of each column, in the order in which the arrow keys visit them. */
   readonly order: readonly (readonly string[])[]
 }
 
@@ -270,7 +270,7 @@ export function cropToViewport(
 export interface Line {
   readonly key: string
   readonly path: string
-  /** The line's weight. 0 means a faint background line. */
+  /** Higher values draw a thicker line. 0 draws a faint background line. */
   readonly strength: number
   readonly ends: readonly { readonly x: number; readonly y: number }[]
 }
@@ -294,7 +294,7 @@ export function linesOf(topology: Topology, layout: Layout, selected: MapItemRef
     result.set(key, {
       key,
       path: `M${round(x1)} ${round(y1)}C${round(x1 + bend)} ${round(y1)} ${round(x2 - bend)} ${round(y2)} ${round(x2)} ${round(y2)}`,
-      // Lines to the same collapsed row are merged.
+      // Lines that end at the same collapsed stack or zone are merged into one thicker line.
       strength: strength === 0 ? 0 : strength + (existingLine?.strength ?? 0),
       ends: [
         { x: round(x1), y: round(y1) },
@@ -305,13 +305,13 @@ export function linesOf(topology: Topology, layout: Layout, selected: MapItemRef
   const isSelected = (kind: MapItemRef['kind'], id: string): boolean =>
     selected?.kind === kind && selected.id === id
   for (const linked of topology.services) {
-    const { service, stack, networks: own } = linked
+    const { service, stack, networks: serviceNetworks } = linked
     const serviceRef: MapItemRef = { kind: 'service', id: service.name }
     const anchor: MapItemRef = centerYs.has(keyOf(serviceRef))
       ? serviceRef
       : { kind: 'stack', id: idOfGroup(stack) }
     const isChosen = isSelected('service', service.name) || isSelected('stack', idOfGroup(stack))
-    for (const { name } of own) {
+    for (const { name } of serviceNetworks) {
       const network: MapItemRef = { kind: 'network', id: name }
       if (layout.hasLines) draw(network, anchor, 0)
       if (isChosen || isSelected('network', name)) draw(network, anchor, 1)
@@ -328,7 +328,10 @@ export function linesOf(topology: Topology, layout: Layout, selected: MapItemRef
 }
 const round = (value: number): number => Math.round(value * 10) / 10
 
-/** Up and down move within a column. Left and right move to the nearest connected item. */
+/**
+ * Returns the item that a key press moves to. Up and Down stay within the column. Left and Right go to the
+ * nearest connected item in the adjacent column.
+ */
 export function findNeighbor(
   topology: Topology,
   { order, centerYs }: Layout,
@@ -345,9 +348,9 @@ export function findNeighbor(
   const adjacent = new Set(order[column + (arrow === 'ArrowLeft' ? -1 : 1)])
   const linked = new Set<string>()
   for (const { service, stack, networks, taskCounts } of topology.services) {
-    const own = keyOf({ kind: 'service', id: service.name })
+    const serviceKey = keyOf({ kind: 'service', id: service.name })
     const ends = [
-      own,
+      serviceKey,
       keyOf({ kind: 'stack', id: idOfGroup(stack) }),
       ...networks.map(({ name }) => keyOf({ kind: 'network', id: name })),
       ...[...taskCounts.keys()].map((id) => keyOf({ kind: 'node', id })),

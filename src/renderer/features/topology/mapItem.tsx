@@ -11,7 +11,7 @@ export interface MapContext {
   readonly layout: Layout
   readonly focus: MapHighlight | null
   readonly item: (row: Row) => ItemProps
-  /** Task count of the largest stack, used to scale the bars. */
+  /** The task count of the largest stack. The bar that shows a stack's task count is scaled relative to it. */
   readonly maxStackTasks: number
 }
 

@@ -31,7 +31,7 @@ const service = (name: string, networkIds: readonly string[], overrides: Partial
     ...overrides,
   })
 
-/** @param placed node ids of each service's tasks */
+/** @param placed for each service, the IDs of the nodes that run its tasks */
 function swarm(
   services: readonly Service[],
   placed: Readonly<Record<string, readonly string[]>>,
@@ -123,7 +123,7 @@ test('draws lines from a selected service to its networks and nodes, thicker for
   expect(faint.every(({ strength }) => strength === 0)).toBe(true)
 })
 
-test('arrow keys move within a column, and along a line to the nearest end', () => {
+test('arrow keys move within a column, and to the nearest connected item in the next column', () => {
   const layout = layoutOf(shop, createItemOrder(shop), options)
   const go = (from: string, arrow: Parameters<typeof findNeighbor>[3]) =>
     findNeighbor(shop, layout, from, arrow)
@@ -179,7 +179,7 @@ test('collapses stacks above 30 services, and collapses zones that do not fit', 
   expect(low.centerYs.get('node:n0')).toBe(low.centerYs.get('zone:a'))
 })
 
-test('renders only the visible rows and the tab stop of a tall map', () => {
+test('a tall map renders only the visible rows and the row that Tab focuses', () => {
   const many = swarm(
     Array.from({ length: 400 }, (_, index) => service(`s${index}_web`, [])),
     {},

@@ -21,10 +21,10 @@ export class LinkedService {
 
   constructor(service: Service, all: readonly Task[], networks: ReadonlyMap<string, Network>) {
     const ingress = service.ports.some(({ mode }) => mode === 'ingress') ? ingressOf(networks) : undefined
-    const own = new Set([ingress, ...service.networks.map((target) => networks.get(target))])
+    const attachedNetworks = new Set([ingress, ...service.networks.map((target) => networks.get(target))])
     this.service = service
     this.stack = service.stack ?? ''
-    this.networks = [...own].filter((each) => each !== undefined)
+    this.networks = [...attachedNetworks].filter((each) => each !== undefined)
     this.tasks = currentTasks(all)
   }
 
@@ -45,15 +45,15 @@ export interface Topology {
   readonly servicesById: ReadonlyMap<string, LinkedService>
   /** Keyed by stack name, in display order. */
   readonly stacks: ReadonlyMap<string, readonly LinkedService[]>
-  /** Keyed by network id. */
+  /** Keyed by network ID. */
   readonly servicesByNetwork: ReadonlyMap<string, readonly LinkedService[]>
-  /** Keyed by node id. Tasks of the same service are adjacent. */
+  /** Keyed by node ID. Within each list, the tasks are grouped by service. */
   readonly tasksByNode: ReadonlyMap<string, readonly Task[]>
 }
 
 type TopologyInput = Pick<ClusterSnapshot, 'networks' | 'services' | 'nodes' | 'tasksByService'>
 
-/** Memoized per snapshot. Unchanged services are reused between snapshots. */
+/** The result is memoized. A service that has not changed keeps the same `LinkedService` object. */
 export const topologyOf = ({ networks, services, nodes, tasksByService }: TopologyInput): Topology =>
   buildTopologyCached(services, networks, nodes, tasksByService)
 
@@ -102,7 +102,7 @@ function buildTopology(
 
 const noTasks: readonly Task[] = []
 
-/** A service can refer to a network by id or by name. */
+/** Indexes networks by both ID and name, because a service can refer to a network by either. */
 const networksByReference = memoize(
   (networks: TopologyInput['networks']): ReadonlyMap<string, Network> =>
     new Map(networks.flatMap((each) => [[each.name, each] as const, [each.id, each] as const])),
@@ -158,9 +158,9 @@ export const zoneOf = ({ zoneKey }: Pick<Topology, 'zoneKey'>, { labels }: Swarm
  * other items are dimmed.
  */
 export interface MapHighlight {
-  /** Ids of the selected services. */
+  /** The IDs of the services that belong to the selected item, such as the services on a selected node. */
   readonly chosen: ReadonlySet<string>
-  /** Ids of services that share a network with the selected service or match the filter. */
+  /** The IDs of the services that share a network with the selected service or match the filter. */
   readonly related: ReadonlySet<string>
   readonly networks: ReadonlySet<string>
   readonly nodes: ReadonlySet<string>
@@ -198,7 +198,7 @@ export function highlightOf(
   }
 }
 
-/** Returns null unless a node or zone is selected. */
+/** Returns the ID of the selected node, or the node IDs of the selected zone. Returns null for other items. */
 function nodesOf(topology: Topology, { kind, id }: MapItemRef): ReadonlySet<string> | null {
   if (kind === 'node') return new Set([id])
   if (kind !== 'zone') return null
@@ -249,7 +249,7 @@ export function findReachableServices(
 export interface Filter {
   readonly query: string
   readonly stacks: readonly string[]
-  /** For example `zone=a`. */
+  /** Node labels, such as `zone=a`. */
   readonly labels: readonly string[]
   readonly problems: boolean
 }
@@ -311,8 +311,8 @@ function filterHighlightOf(topology: Topology, filter: Filter): MapHighlight | n
 }
 
 /**
- * Picks a label to group nodes by, such as `zone` or `rack`. The label must be set on most nodes and must have
- * more than one distinct value.
+ * Picks a label to group nodes by, such as `zone` or `rack`. At least 80% of the nodes must have the label. It
+ * must produce two or more groups, with an average of at least two nodes each.
  */
 function zoneKeyOf(nodes: readonly SwarmNode[]): string | null {
   const keys = new Map<string, Set<string>>()
@@ -331,7 +331,7 @@ function zoneKeyOf(nodes: readonly SwarmNode[]): string | null {
   return candidates.sort((a, b) => a[1].size - b[1].size)[0]?.[0] ?? null
 }
 
-/** The summary for the bar below the map. */
+/** Summarizes the selected item for the bar below the map. Returns null if the item no longer exists. */
 export function describeSelection(topology: Topology, selected: MapItemRef): string | null {
   const selectedServices = selectedServicesOf(topology, selected)
   if (selectedServices === null) return null
@@ -357,11 +357,11 @@ export function describeSelection(topology: Topology, selected: MapItemRef): str
         ? 'No service uses this network.'
         : `${count(selectedServices.length, 'service')} with ${count(tasks, 'task')} on ${count(nodes.size, 'node')}.`
     default: {
-      const own = [...(nodesOf(topology, selected) ?? [])]
-      const taskCount = own.reduce((sum, id) => sum + (topology.tasksByNode.get(id)?.length ?? 0), 0)
+      const nodeIds = [...(nodesOf(topology, selected) ?? [])]
+      const taskCount = nodeIds.reduce((sum, id) => sum + (topology.tasksByNode.get(id)?.length ?? 0), 0)
       if (taskCount === 0)
         return selected.kind === 'node' ? 'This node has no tasks.' : 'This zone has no tasks.'
-      const where = selected.kind === 'node' ? '' : ` on ${count(own.length, 'node')}`
+      const where = selected.kind === 'node' ? '' : ` on ${count(nodeIds.length, 'node')}`
       return `${count(taskCount, 'task')} of ${count(selectedServices.length, 'service')}${where}.`
     }
   }

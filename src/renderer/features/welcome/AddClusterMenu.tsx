@@ -1,4 +1,4 @@
-// A compact menu for adding clusters, used when the start page shows a list.
+// The "Add cluster" menu. The start page shows it when clusters are displayed as a list instead of cards.
 import { Button, Menu, Modal } from '@mantine/core'
 import {
   IconDeviceDesktopSearch,

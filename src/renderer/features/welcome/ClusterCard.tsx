@@ -110,7 +110,7 @@ export function ClusterCard({ saved }: { readonly saved: SavedConnection }) {
   )
 }
 
-/** Shows the health summary while connected, and the connection status otherwise. */
+/** Returns the health summary while the cluster is connected, and the connection status otherwise. */
 function getStatusText({ glance }: SavedConnection): string | null {
   if (glance.link.state !== 'connected') return linkStatus(glance.link).word
   return glance.summary
@@ -125,11 +125,12 @@ function Stat({ label, value }: { readonly label: string; readonly value: string
   )
 }
 
-// Draws one hexagon per task. This page does not load individual tasks, so it uses the number of tasks in each phase.
+// Draws one hexagon per task. The start page does not load individual tasks, so the hexagons are generated
+// from the number of tasks in each phase.
 
 /** Finished tasks are not shown. */
 const currentPhases = ['running', 'starting', 'stopping', 'pending', 'failed'] as const
-/** More cells than this would be too small on a card. */
+/** With more tasks than this, the hexagons would not fit on the card, so a bar is shown instead. */
 const MAX_CELLS = 200
 
 function PhaseComb({ phases, label }: { readonly phases: PhaseCounts; readonly label: string }) {

@@ -111,7 +111,7 @@ export function ClusterListPage({ list }: { readonly list: readonly SavedConnect
   )
 }
 
-/** Ids of the rows that show a second line with their problem. */
+/** Returns the IDs of the clusters whose row has a second line that describes a problem. */
 function useStableDetailRows(
   list: readonly SavedConnection[],
   isInUse: boolean,
@@ -121,7 +121,7 @@ function useStableDetailRows(
   const [last, setLast] = useState<ReadonlySet<string>>(() => new Set(problemIds))
   const next = getStableDetailRows(isInUse ? last : null, new Set(problemIds), touchedIds)
   const isSame = next.size === last.size && [...next].every((id) => last.has(id))
-  // Save the value for the next render. Setting state here cannot loop, because `isSame` is true on that render.
+  // Save the IDs for the next render. This does not cause a render loop, because `isSame` will then be true.
   if (!isSame) setLast(next)
   return isSame ? last : next
 }
@@ -185,7 +185,7 @@ interface ConnectAllButtonProps {
   readonly onConnect: (connectionId: string) => void
 }
 
-/** Connects all disconnected clusters, then prompts for each missing password. */
+/** Connects to all disconnected clusters, then prompts for each missing password. */
 function ConnectAllButton({ list, onConnect }: ConnectAllButtonProps) {
   const { client, connections } = useApi()
   const dialogs = useConnectionDialogs()
@@ -226,9 +226,10 @@ function ConnectAllButton({ list, onConnect }: ConnectAllButtonProps) {
 /**
  * Determines which cluster rows show their problem on a second line. The result is frozen while the list is
  * hovered or focused, so that rows do not shift.
- * @param shown rows that currently have a second line, or null if the list is not frozen
- * @param wanted rows that have a problem to show
- * @param touched rows that the user acted on, which show their problem even while the list is frozen
+ * @param frozenIds the rows that currently have a second line, or null if the list is not frozen
+ * @param problemIds the rows that have a problem to show
+ * @param touchedIds the rows in which the user clicked Connect or Retry. These rows show their problem even
+ * while the list is frozen.
  */
 function getStableDetailRows(
   shown: ReadonlySet<string> | null,

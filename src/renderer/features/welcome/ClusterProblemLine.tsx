@@ -52,7 +52,7 @@ interface ConnectionErrorLineProps extends ClusterProblemLineProps {
 }
 
 function ConnectionErrorLine({ saved, error, nextTryAt, onRetry }: ConnectionErrorLineProps) {
-  const remedy = useConnectionFix({ connection: saved.connection, error, onRetry })
+  const fix = useConnectionFix({ connection: saved.connection, error, onRetry })
   return (
     <span className={classes.problem} title={error.hint}>
       <span>
@@ -64,8 +64,8 @@ function ConnectionErrorLine({ saved, error, nextTryAt, onRetry }: ConnectionErr
           </>
         )}
       </span>
-      <button type="button" className={classes.remedy} onClick={remedy.run}>
-        {remedy.label}
+      <button type="button" className={classes.remedy} onClick={fix.run}>
+        {fix.label}
       </button>
     </span>
   )

@@ -1,4 +1,4 @@
-// The start page: an overview of all clusters, with options to add one.
+// The start page. It gives an overview of all clusters and lets admins add a cluster.
 import { useQuery } from '@tanstack/react-query'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { appInfoQuery } from '../../api/queries.ts'
@@ -77,7 +77,7 @@ export function WelcomePage() {
   )
 }
 
-// Invites users who have no swarm to try the demo.
+// Invites the user to try the demo swarm. On the first run, it also explains how to add a cluster.
 
 function DemoInvitation({ isFirst: isFirstRun = false }: { readonly isFirst?: boolean }) {
   const dialogs = useConnectionDialogs()
@@ -104,7 +104,7 @@ function DemoInvitation({ isFirst: isFirstRun = false }: { readonly isFirst?: bo
         <h2>{isFirstRun ? 'Connect to a swarm, or explore the demo' : 'Explore a demo swarm'}</h2>
         <p>
           {isFirstRun
-            ? 'To add a cluster, connect to a manager, one of the servers that control the swarm. Pick a host found on this computer or enter an address. Swarmdeck installs nothing on the host. The demo swarm is simulated inside Swarmdeck, so you can safely try everything.'
+            ? 'To add a cluster, connect to a manager (a server that controls the swarm). Pick a host found on this computer or enter an address. Swarmdeck installs nothing on the host. The demo swarm is simulated inside Swarmdeck, so you can safely try everything.'
             : 'The demo swarm is simulated inside Swarmdeck. Tasks start, fail and move, and you can safely try everything.'}
         </p>
       </div>

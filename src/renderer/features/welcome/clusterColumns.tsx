@@ -113,14 +113,14 @@ function Nodes({ glance: { figures: totals, link } }: SummaryProps) {
   return <ReplicaBar running={totals.ready} desired={totals.nodes} noun="nodes" />
 }
 
-/** Disks are measured once a minute, so a value is stale after three missed readings. */
+/** Disks are measured once a minute. A value counts as stale after three missed measurements. */
 const STALE_AFTER_MS = 3 * 60_000
 
 function FullestDisk({ glance: { fullestDisk } }: SummaryProps) {
   const now = useNow()
   if (fullestDisk === null)
     return (
-      <UnknownValue reason="Disk usage is measured one minute after Swarmdeck starts, and while the cluster is open." />
+      <UnknownValue reason="Disk usage is measured one minute after Swarmdeck starts, and whenever you have the cluster open." />
     )
   const { node, percent, at } = fullestDisk
   const isStale = now - Date.parse(at) > STALE_AFTER_MS

@@ -11,15 +11,15 @@ export type Values = readonly (number | null)[]
 export interface PlotLine {
   readonly values: Values
   readonly color: Role
-  /** Distinguishes lines with similar colors. */
+  /** Draws a dashed line, to tell it apart from a line with a similar color. */
   readonly dashed: boolean
 }
 
 export interface LinePlotProps {
-  /** Epoch milliseconds. Every series has the same length. */
+  /** The sample times in epoch milliseconds. Each line must have one value per sample time. */
   readonly times: readonly number[]
   readonly lines: readonly PlotLine[]
-  /** A gray range behind the lines. */
+  /** A range between minimum and maximum values, drawn as a gray area behind the lines. */
   readonly band: { readonly lowest: Values; readonly highest: Values } | null
   readonly filled: boolean
   /** The maximum of the Y axis, which starts at 0. */
@@ -28,7 +28,7 @@ export interface LinePlotProps {
   readonly grid: readonly number[]
 }
 
-/** The plot is rebuilt when its data, size or color scheme changes, which takes only 1 to 2 ms. */
+/** The plot is rebuilt whenever its data, size or color scheme changes. A rebuild takes only 1 to 2 ms. */
 export const LinePlot = memo(function LinePlot({ times, lines, band, filled, top, grid }: LinePlotProps) {
   const { ref, width, height } = useElementSize()
   const host = useRef<HTMLDivElement>(null)

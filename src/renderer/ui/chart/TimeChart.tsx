@@ -24,11 +24,11 @@ export interface ChartMark {
   readonly label: string
   /** The tooltip. */
   readonly text: string
-  /** Links to the event's details. */
+  /** The URL of the page with the event's details. */
   readonly to: string
 }
 
-/** A point event, such as a task exit. */
+/** An event that is drawn as a dot on the chart, such as a task exit. */
 export interface ChartDot {
   readonly at: number
   readonly value: number
@@ -40,7 +40,7 @@ export interface ChartDot {
 export interface ChartCursor {
   /** Epoch milliseconds. */
   readonly at: number
-  /** A pinned crosshair stays when the pointer leaves. */
+  /** If true, the crosshair stays in place when the pointer leaves the chart. */
   readonly pinned: boolean
 }
 
@@ -56,7 +56,7 @@ export interface TimeChartProps extends Omit<LinePlotProps, 'lines' | 'grid'> {
     readonly text: string
   }[]
   readonly marks: readonly ChartMark[]
-  /** Whether the markers are in the tab order. */
+  /** Whether the Tab key stops at the event markers. */
   readonly hasMarkStops: boolean
   readonly dots: readonly ChartDot[]
   readonly gaps: readonly (Gap & { readonly text: string })[]
@@ -82,7 +82,7 @@ export function TimeChart(props: TimeChartProps) {
   const last = times.at(-1) ?? 1
   const plot = useRef<HTMLDivElement>(null)
   const [isActive, setActive] = useState(false)
-  /** The start of the range being selected. */
+  /** While the user selects a range to zoom into, this is the time at which the selection started. */
   const [anchor, setAnchor] = useState<number | null>(null)
   const pointerDownX = useRef(0)
   const grid = useMemo(() => props.scale.map((each) => each.value), [props.scale])
@@ -93,7 +93,7 @@ export function TimeChart(props: TimeChartProps) {
   const marks = mergeMarks(
     props.marks
       .filter((mark) => isInside(mark.at))
-      .map((mark) => ({ ...mark, place: toXPercent(mark.at), isAfter: toXPercent(mark.at) < 25 })),
+      .map((mark) => ({ ...mark, xPercent: toXPercent(mark.at), isAfter: toXPercent(mark.at) < 25 })),
   )
   const rows = labelRows(marks)
   const index = cursor !== null && isInside(cursor.at) ? nearestIndex(times, cursor.at) : null
@@ -155,7 +155,7 @@ export function TimeChart(props: TimeChartProps) {
     event.preventDefault()
   }
 
-  // Hide ticks that the crosshair's time label would cover.
+  // Hide the labels on the time axis that the crosshair's label would cover.
   const visibleTicks = props.ticks.filter(
     (tick) => cursorTime === null || Math.abs(toXPercent(tick.at) - toXPercent(cursorTime)) > 8,
   )
@@ -273,14 +273,14 @@ export function TimeChart(props: TimeChartProps) {
           </>
         )}
       </div>
-      {/* Outside the plot, because a slider must not contain interactive elements. */}
+      {/* The markers are links, so they cannot be inside the plot, which has the ARIA role `slider`. */}
       <div className={classes.marks}>
         {marks.map((mark, index) => (
           <div
             key={`${mark.at} ${mark.text}`}
             className={classes.mark}
             data-side={mark.isAfter ? 'right' : 'left'}
-            style={{ left: `${mark.place}%` }}
+            style={{ left: `${mark.xPercent}%` }}
           >
             <Tooltip label={mark.text}>
               <Link

@@ -14,7 +14,7 @@ import {
 const mib = 2 ** 20
 
 describe('the axis maximum', () => {
-  it('is the next round number with a round half', () => {
+  it('is rounded up so that the top and middle labels are round numbers', () => {
     expect([0, 0.55, 2, 5.3, 63, 1234].map(roundAxisMax)).toEqual([1, 0.6, 2, 6, 80, 1600])
   })
   it('is round in binary units for bytes', () => {
@@ -65,16 +65,16 @@ it('puts the tooltip in the half with fewer points', () => {
 })
 
 it('puts overlapping marker labels in separate rows', () => {
-  const mark = (place: number, label: string) => ({ place, label, isAfter: place < 25 })
+  const mark = (xPercent: number, label: string) => ({ xPercent, label, isAfter: xPercent < 25 })
   expect(labelRows([mark(2, '1.0'), mark(70, '2.0'), mark(88, 'Settings changed'), mark(92, '3.0')])).toEqual(
     [0, 0, 1, 0],
   )
 })
 
 it('merges markers for nearly simultaneous changes', () => {
-  const mark = (place: number, label: string) => ({ place, label, text: `web ${label}` })
+  const mark = (xPercent: number, label: string) => ({ xPercent, label, text: `web ${label}` })
   expect(mergeMarks([mark(50, '2.0'), mark(51, '2.0'), mark(80, '3.0'), mark(81, 'Scale to 2')])).toEqual([
-    { place: 50, label: '2.0', text: 'web 2.0; web 2.0' },
-    { place: 80, label: '2 changes', text: 'web 3.0; web Scale to 2' },
+    { xPercent: 50, label: '2.0', text: 'web 2.0; web 2.0' },
+    { xPercent: 80, label: '2 changes', text: 'web 3.0; web Scale to 2' },
   ])
 })

@@ -12,7 +12,7 @@ export function roundAxisMax(highest: number): number {
   return Number((step * power * 2).toPrecision(6))
 }
 
-/** An axis maximum that is round in binary units, such as 768 MiB or 1.5 GiB. At least 1 KiB. */
+/** Rounds `highest` up to a round size in binary units, such as 768 MiB or 1.5 GiB. The minimum is 1 KiB. */
 export function roundBytesAxisMax(highest: number): number {
   if (highest <= 1024) return 1024
   const power = 2 ** Math.floor(Math.log2(highest))
@@ -26,7 +26,7 @@ export const highestOf = (lines: readonly Values[]): number =>
     0,
   )
 
-/** The index of the time that is nearest to `at`. */
+/** Returns the index of the time that is nearest to `at`. The times must be evenly spaced. */
 export function nearestIndex(times: readonly number[], at: number): number {
   const first = times[0] ?? 0
   const step = ((times.at(-1) ?? 0) - first) / Math.max(1, times.length - 1)
@@ -74,7 +74,10 @@ export function getSeriesStats(values: Values): SeriesStats | null {
   }
 }
 
-/** Shifts label positions to be at least `minGap` apart and within `height`. Positions are measured from the bottom. */
+/**
+ * Moves labels so that they are at least `minGap` apart and stay within `height`. Positions are measured from
+ * the bottom of the chart.
+ */
 export function spreadOut(positions: readonly number[], minGap: number, height: number): readonly number[] {
   const order = positions.map((_, index) => index).sort((a, b) => (positions[a] ?? 0) - (positions[b] ?? 0))
   const spread = [...positions]
@@ -92,8 +95,8 @@ export function spreadOut(positions: readonly number[], minGap: number, height: 
 }
 
 /**
- * Decides where the tooltip goes. Returns true if, around sample `index`, the upper half of the chart has fewer
- * points than the lower half.
+ * Decides in which half of the chart the tooltip covers less data. Returns true if at most half of the points
+ * near sample `index` are in the upper half.
  */
 export function isUpperHalfFree(
   lines: readonly { readonly values: Values }[],
@@ -110,7 +113,7 @@ export function isUpperHalfFree(
 const MERGE_DISTANCE_PERCENT = 2.5
 
 interface PositionedMarker {
-  readonly place: number
+  readonly xPercent: number
   readonly label: string
   readonly text: string
 }
@@ -118,9 +121,9 @@ interface PositionedMarker {
 /** Merges markers for nearly simultaneous events, such as a deploy of several services. */
 export function mergeMarks<Mark extends PositionedMarker>(marks: readonly Mark[]): readonly Mark[] {
   const groups: [Mark, ...Mark[]][] = []
-  for (const mark of marks.toSorted((a, b) => a.place - b.place)) {
+  for (const mark of marks.toSorted((a, b) => a.xPercent - b.xPercent)) {
     const last = groups.at(-1)
-    if (last !== undefined && mark.place - last[0].place < MERGE_DISTANCE_PERCENT) last.push(mark)
+    if (last !== undefined && mark.xPercent - last[0].xPercent < MERGE_DISTANCE_PERCENT) last.push(mark)
     else groups.push([mark])
   }
   return groups.map((group) => {
@@ -135,22 +138,22 @@ export function mergeMarks<Mark extends PositionedMarker>(marks: readonly Mark[]
   })
 }
 
-/** Estimated label sizes, as percentages of the width of a small chart. */
+/** Estimated widths of one character and of the longest label, as percentages of a small chart's width. */
 const CHAR_WIDTH_PERCENT = 1.6
 const MAX_LABEL_WIDTH_PERCENT = 26
 
 /**
  * Assigns each label to a row so that no labels overlap.
- * @param marks the labels. `place` is an X position in percent. A label is drawn to the right of that position
+ * @param marks the labels. `xPercent` is an X position in percent. A label is drawn to the right of that position
  * if `isAfter` is set, and to the left otherwise.
  */
 export function labelRows(
-  marks: readonly { readonly place: number; readonly label: string; readonly isAfter: boolean }[],
+  marks: readonly { readonly xPercent: number; readonly label: string; readonly isAfter: boolean }[],
 ): readonly number[] {
   const occupiedRanges: { readonly from: number; readonly until: number }[][] = []
-  return marks.map(({ place, label, isAfter }) => {
+  return marks.map(({ xPercent, label, isAfter }) => {
     const width = Math.min(MAX_LABEL_WIDTH_PERCENT, (label.length + 2) * CHAR_WIDTH_PERCENT)
-    const from = isAfter ? place : place - width
+    const from = isAfter ? xPercent : xPercent - width
     const until = from + width
     const freeRow = occupiedRanges.findIndex((row) =>
       row.every((each) => each.until <= from || each.from >= until),

@@ -156,7 +156,7 @@ describe('DataTable', () => {
     expect(screen.queryByRole('region', { name: 'Selected rows' })).toBeNull()
   })
 
-  it('supports the keyboard: slash, arrow keys, Space and Enter', async () => {
+  it('supports the keys /, Up, Down, Space and Enter', async () => {
     renderPage(<Page rows={basket} />)
     await userEvent.keyboard('/')
     expect(screen.getByRole('textbox', { name: 'Filter' })).toHaveFocus()
@@ -168,7 +168,7 @@ describe('DataTable', () => {
     expect(address()).toBe('/fruit/pear')
   })
 
-  it('opens a row on a click outside the checkbox cell, and handles slash from a checkbox', async () => {
+  it('opens a row on a click outside the checkbox cell, and handles the / shortcut while a checkbox has focus', async () => {
     renderPage(<Page rows={basket} />)
     await userEvent.click(screen.getByRole('checkbox', { name: 'Select cherry' }))
     await userEvent.keyboard('/')
@@ -217,7 +217,7 @@ describe('DataTable', () => {
     expect(address()).toContain('sel=id-apple&sel=id-cherry&sel=id-pear')
   })
 
-  it('applies the table state from a followed link', async () => {
+  it('applies the table state in the URL after the user follows a link', async () => {
     renderPage(<Page rows={basket} />, '/?q=pear')
     expect(names()).toEqual(['pear'])
     await userEvent.click(screen.getByRole('link', { name: 'stones' }))
@@ -232,7 +232,7 @@ describe('DataTable', () => {
     expect(screen.getByRole('checkbox', { name: 'Select apple' }).tabIndex).toBe(0)
   })
 
-  it('keeps rows in place while the pointer is over it, and sorts again when it leaves', async () => {
+  it('keeps rows in place while the table is hovered, and sorts them again afterward', async () => {
     const user = userEvent.setup()
     const view = renderPage(<Page rows={basket} />, '/?sort=grams')
     expect(names()).toEqual(['cherry', 'apple', 'pear'])

@@ -1,5 +1,5 @@
-// The main table component: virtualized rows, sorting, search, facets, a column picker, bulk selection and keyboard
-// navigation. The row order is frozen while the user interacts with it. Uses native `table` markup.
+// The main table component. It supports virtualized rows, sorting, search, facets (filters by value), a column
+// picker, bulk selection and keyboard navigation. Rows keep their order while the table is hovered or focused.
 import { useCallback, useLayoutEffect, useMemo, useRef, type ReactNode } from 'react'
 import { useNavigate } from 'react-router'
 import { LoadingRows } from '../LoadingRows.tsx'
@@ -58,7 +58,7 @@ export interface DataTableProps<Row extends object> {
   readonly reason?: (row: Row) => RowReason | null
   /** Makes rows tall enough for two-line cells. */
   readonly isTall?: boolean
-  /** Dims inactive rows. */
+  /** Returns true for rows that should be dimmed, such as inactive objects. */
   readonly quiet?: (row: Row) => boolean
   /**
    * Returns the URL that opens when the user clicks the row or presses Enter. While the details pane is open, a
@@ -67,7 +67,7 @@ export interface DataTableProps<Row extends object> {
   readonly href?: (row: Row) => string
   /** An alternative to `href` for rows that have no page. */
   readonly onOpen?: (row: Row) => void
-  /** The ID of a row to highlight because the page shows its details. */
+  /** The ID of a row to highlight. Set this if the page shows that row's details outside the table. */
   readonly current?: string | null
   /** Handles single-letter shortcuts for the focused row. */
   readonly onLetter?: (key: string, row: Row) => void
@@ -76,7 +76,7 @@ export interface DataTableProps<Row extends object> {
    * row requires a double click.
    */
   readonly pane?: (props: PaneProps<Row>) => ReactNode
-  /** If true, a narrow window can show the pane below the table. Space opens the pane, and Escape closes it. */
+  /** If true, the details pane appears below the table in a narrow window. Space opens it and Escape closes it. */
   readonly paneBelow?: boolean
   readonly paneControl?: PaneControl
   /** An action menu at the end of each row. */
@@ -90,11 +90,11 @@ export interface DataTableProps<Row extends object> {
   readonly title?: ReactNode
   /** Links to sibling pages, next to the title. */
   readonly tabs?: ReactNode
-  /** A line between the toolbar and the rows. */
+  /** Content to show between the toolbar and the rows. */
   readonly note?: ReactNode
   /** The create button, shown at the right end of the toolbar. */
   readonly create?: ReactNode
-  /** Shown if there are no rows before filtering. */
+  /** Shown if `rows` is empty. It is not shown if a filter hides all rows. */
   readonly empty: ReactNode
   /** The loading message, or null once loaded. */
   readonly loading?: string | null
@@ -102,7 +102,7 @@ export interface DataTableProps<Row extends object> {
 
 const BY_NAME: TableSort = { column: 'name', descending: false }
 const CHECKBOX_WIDTH_PX = 38
-/** The table's share of the width while the side pane is open. */
+/** The fraction of the width that the table keeps while the side pane is open. */
 const LIST_WIDTH_RATIO = 0.58
 const noFacets: readonly never[] = []
 
@@ -156,8 +156,8 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
   const enter = useRef(() => {})
   const selection = useRowSelection({ ids, selected: state.selected, onChange: set.setSelected })
   const navigate = useNavigate()
-  const { Links, root, follow } = useRowLinks()
-  // The ref keeps `open` stable, so that it does not cause rows to re-render.
+  const { LinkContext, root, onLinkClick } = useRowLinks()
+  // `open` reads these values from a ref, so that its identity never changes and the rows do not re-render.
   const latest = useRef({ byId, href, onOpen })
   useLayoutEffect(() => {
     latest.current = { byId, href, onOpen }
@@ -255,7 +255,7 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
                 '--tracks': gridTracks(layout, checkboxWidth, props.menu !== undefined),
                 '--reason': `${reasonWidth}px`,
               }}
-              onClick={follow}
+              onClick={onLinkClick}
               onCopy={copyRows}
             >
               <TableHead
@@ -266,7 +266,7 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
                 selection={selection.state}
                 onSelectAll={selection.toggleAll}
               />
-              <Links value={root}>
+              <LinkContext value={root}>
                 <TableBody
                   ids={ids}
                   byId={byId}
@@ -299,7 +299,7 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
                   }}
                   onEscape={escape}
                 />
-              </Links>
+              </LinkContext>
             </table>
           )}
           {rows.length > 0 && ids.length === 0 && loading === null && isFiltered && (

@@ -49,7 +49,7 @@ export function PaneFrame(props: PaneFrameProps) {
   )
 }
 
-/** Sizes a list to its rows, up to half of the pane's height. */
+/** Makes a list tall enough for its rows, but no taller than half of the pane. */
 export function PaneList({ rows, children }: { readonly rows: number; readonly children: ReactNode }) {
   return (
     <div
@@ -61,6 +61,6 @@ export function PaneList({ rows, children }: { readonly rows: number; readonly c
   )
 }
 
-/** The panel header and table header, plus one spare line. */
+/** The combined height of the panel header, the table header and one spare line. */
 const HEADERS_HEIGHT_PX = 110
 const ROW_HEIGHT_PX = 28

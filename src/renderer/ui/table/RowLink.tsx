@@ -7,7 +7,7 @@ import { useHref, useNavigate } from 'react-router'
 const Root = createContext('#/')
 
 export interface RowLinkProps extends Omit<ComponentProps<'a'>, 'href'> {
-  /** The same format as `Link`'s `to`. */
+  /** An in-app path that starts with a slash. */
   readonly to: string
 }
 
@@ -16,11 +16,11 @@ export function RowLink({ to, ...props }: RowLinkProps) {
   return <a {...props} href={root + to.slice(1)} />
 }
 
-/** Wrap the rows in `Links`, and use `follow` as the table's click handler. */
+/** Makes `RowLink` work in a table. Wrap the rows in `LinkContext`, and attach `onLinkClick` to the table. */
 export function useRowLinks() {
   const root = useHref('/')
   const navigate = useNavigate()
-  const follow = (event: MouseEvent) => {
+  const onLinkClick = (event: MouseEvent) => {
     if (event.defaultPrevented || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return
     const link = event.target instanceof Element ? event.target.closest('a') : null
     const to = link?.getAttribute('href') ?? ''
@@ -28,5 +28,5 @@ export function useRowLinks() {
     event.preventDefault()
     void navigate(to.slice(root.length - 1))
   }
-  return { Links: Root, root, follow }
+  return { LinkContext: Root, root, onLinkClick }
 }

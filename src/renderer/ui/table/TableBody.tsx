@@ -8,7 +8,7 @@ import { useFastScroll } from './useFastScroll.ts'
 import classes from './DataTable.module.css'
 
 export interface TableBodyProps<Row> {
-  /** In display order. */
+  /** The row IDs in display order. */
   readonly ids: readonly string[]
   readonly byId: ReadonlyMap<string, Row>
   readonly rowName: (row: Row) => string
@@ -21,14 +21,14 @@ export interface TableBodyProps<Row> {
   readonly quiet: ((row: Row) => boolean) | undefined
   /** True if each row is two lines high. */
   readonly isTall: boolean
-  /** Null disables selection. */
+  /** The IDs of the selected rows, or null if rows cannot be selected. */
   readonly selected: ReadonlySet<string> | null
   readonly scroller: RefObject<HTMLDivElement | null>
   /** The table's height in pixels. */
   readonly height: number
   /** Identifies the current filters and sort order. When it changes, the table scrolls back to the top. */
   readonly queryKey: string
-  /** This component sets the ref to a function that moves the focus into the rows. */
+  /** `TableBody` stores a function in this ref. The parent calls that function to focus the active row. */
   readonly enter: RefObject<() => void>
   readonly onToggle: (id: string, extend: boolean) => void
   readonly onToggleAll: () => void
@@ -36,7 +36,7 @@ export interface TableBodyProps<Row> {
   readonly onOpen: (id: string) => void
   readonly opensOnClick: boolean
   readonly onPane: ((id: string) => void) | null
-  /** The row whose pane is open. */
+  /** The ID of the row whose details pane is open. */
   readonly paneId: string | null
   readonly onActive: (id: string) => void
   readonly onLetter: (key: string, id: string) => void
@@ -95,7 +95,8 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
     if (!hasWrappingColumn) virtualizer.measure()
   }, [virtualizer, heights, hasWrappingColumn])
 
-  // Scroll to the top when the query changes. Use `scrollOffset`, because reading `scrollTop` forces a layout.
+  // Scroll to the top when the filters or the sort order change. Check the virtualizer's `scrollOffset`, because
+  // reading `scrollTop` from the DOM would force a layout.
   useLayoutEffect(() => {
     if (virtualizer.scrollOffset !== 0) scroller.current?.scrollTo({ top: 0 })
   }, [virtualizer, scroller, props.queryKey])
@@ -128,8 +129,8 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
   )
 
   const overscanPx = (OVERSCAN_ROWS + 1) * rowHeight
-  // During fast scrolling, some cells are left blank to save time. Rows that were already on screen are exempt.
-  // Rows with wrapping text are exempt too, because blank cells would change their height.
+  // During fast scrolling, some cells are left blank to save time. A row is still rendered in full if it was
+  // already on screen, or if its text wraps, in which case blank cells would change its height.
   const rendersFully = ({ start }: { readonly start: number }): boolean =>
     fastScrollStart === null ||
     hasWrappingColumn ||
@@ -175,7 +176,7 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
   )
 }
 
-/** While scrolling fast, only the name, status and sort columns are rendered. */
+/** Returns the columns to render during fast scrolling: typically the name, the status and the sort column. */
 function getReducedColumns<Row>(columns: readonly Column<Row>[], sortedBy: string): readonly Column<Row>[] {
   const isEssential = ({ id, hideable, unlabelled }: Column<Row>, index: number): boolean =>
     index === 0 || id === sortedBy || (hideable === false && unlabelled !== true)

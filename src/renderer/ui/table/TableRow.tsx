@@ -11,18 +11,18 @@ export interface TableRowProps<Row> {
   readonly name: string
   /** The page that a Ctrl-click opens in a new window. */
   readonly href: string | undefined
-  /** One-based, including the header row. */
+  /** The value for `aria-rowindex`. The header row is row 1. */
   readonly rowIndex: number
   readonly index: number
   readonly columns: readonly Column<Row>[]
   readonly reason: ((row: Row) => RowReason | null) | undefined
-  /** The column under which the explanation on the row's second line starts. */
+  /** A row can have a second line that explains a problem. This is the ID of the column where that line starts. */
   readonly reasonColumn: string
   readonly quiet: boolean
   readonly selectable: boolean
   readonly selected: boolean
   readonly active: boolean
-  /** Whether the pane shows this row. */
+  /** Whether the details pane shows this row. */
   readonly inPane: boolean
   readonly measure: ((element: HTMLTableRowElement | null) => void) | undefined
   readonly onToggle: (id: string, extend: boolean) => void
@@ -103,8 +103,8 @@ function PlainTableRow<Row>({ measure, ...props }: TableRowProps<Row>) {
 }
 
 /**
- * Returns false for a click on a control or on the checkbox cell. Also returns false for a click that bubbles
- * up from a menu or dialog in a portal.
+ * Returns false if a modifier key is held, or if the click was on a control or the checkbox cell. Also returns
+ * false if the click bubbled up from a menu or dialog in a React portal.
  */
 const isOnRowItself = ({ target, currentTarget, ctrlKey, metaKey, shiftKey }: MouseEvent): boolean =>
   target instanceof Element &&

@@ -21,7 +21,7 @@ export interface TableToolbarProps<Row> {
   readonly totalOf: (facet: Facet<Row>) => number
   readonly selected: Readonly<Record<string, readonly string[]>>
   readonly onFacet: (id: string, values: readonly string[]) => void
-  /** Moves unused facets into an overflow menu. */
+  /** If true, filters that are not in use move to the "More filters" menu. */
   readonly narrow: boolean
   readonly end: ReactNode
 }
@@ -29,7 +29,7 @@ export interface TableToolbarProps<Row> {
 /** The number of filter buttons that a button group shows in a narrow toolbar. */
 const DEFAULT_NARROW_OPTIONS = 3
 
-/** `/` focuses the filter from anywhere on the page. Esc clears it, and a second Esc blurs it. */
+/** The / key focuses the filter field from anywhere on the page. Esc clears the field, or leaves it if empty. */
 export function TableToolbar<Row>(props: TableToolbarProps<Row>) {
   const input = useRef<HTMLInputElement>(null)
   useFilterShortcut(input)

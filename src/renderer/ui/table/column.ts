@@ -2,7 +2,7 @@
 import type { ReactNode } from 'react'
 import type { Status } from '../status.ts'
 
-/** A store that holds a column's sort values when they are not part of the rows. */
+/** An external store for values that a column sorts by but that are not in the row objects, such as metrics. */
 export interface SortSource {
   readonly get: () => unknown
   readonly subscribe: (listener: () => void) => () => void
@@ -14,7 +14,7 @@ export interface Column<Row> {
   /** Exposes the label only to screen readers. */
   readonly unlabelled?: boolean
   readonly cell: (row: Row) => ReactNode
-  /** Null sorts last. If omitted, the column is not sortable. */
+  /** Returns the value to sort by. Null values come last. Without this function, the column is not sortable. */
   readonly sortBy?: (row: Row) => string | number | null
   /** If true, the first click on the header sorts in descending order. */
   readonly highestFirst?: boolean
@@ -26,7 +26,7 @@ export interface Column<Row> {
   readonly width: number
   /** Returns the number of characters in a row's cell. If space allows, the column widens to fit the longest text. */
   readonly characters?: (row: Row) => number
-  /** Takes the remaining width. Use it for text of unbounded length. */
+  /** If true, the column takes the remaining width. Use this for text that can be arbitrarily long. */
   readonly grow?: boolean
   readonly align?: 'left' | 'right'
   /** A wider variant of this column, used only if all columns still fit in the table. */
@@ -36,7 +36,7 @@ export interface Column<Row> {
    * default) is never hidden to save space.
    */
   readonly priority?: number
-  /** False omits the column from the column picker. */
+  /** If false, the user cannot hide the column, and the column picker does not list it. */
   readonly hideable?: boolean
   /** Hidden until the user enables it. */
   readonly hidden?: boolean
@@ -53,7 +53,7 @@ export interface Facet<Row> {
   readonly of: (row: Row) => string | readonly string[]
   /** Whether the text filter also searches these values. */
   readonly isSearched?: boolean
-  /** Defaults to the raw value. */
+  /** Renders the label for a value. By default, the value itself is the label. */
   readonly render?: (value: string) => ReactNode
   /** The display order of the values. Values that are not listed come last, in alphabetical order. */
   readonly order?: readonly string[]

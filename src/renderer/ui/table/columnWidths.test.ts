@@ -19,7 +19,7 @@ it('grows columns toward their preferred width as space allows', () => {
 it('gives the remaining width to a flexible column', () =>
   expect(columnWidths([name, reason], [200, 80], 1000)).toEqual({ widths: [200, 800], left: 0 }))
 
-it('puts the filler track last, but before a menu column', () => {
+it('puts the empty filler column last, or just before the menu column', () => {
   const layout = { shown: [], widths: [200, 60], left: 300 }
   expect(gridTracks(layout, 38, false)).toBe('38px minmax(0px, 1fr) 68px 300px')
   expect(gridTracks(layout, null, true)).toBe('minmax(8px, 1fr) 300px 68px')

@@ -11,12 +11,12 @@ const CELL_PADDING_PX = 18
 const MAX_WIDTH_PX = 480
 /** Extra padding on the outer side of the first and last column. */
 export const OUTER_PADDING_PX = 8
-/** A name column grows to this width even if other columns must be dropped. */
+/** A name column can grow to this width even if other columns must be hidden to make space. */
 const NAME_PRIORITY_WIDTH_PX = 240
 /** The maximum extra width that a column gets beyond its preferred width. */
 const MAX_EXTRA_WIDTH_PX = 24
 
-/** The width in pixels that fits each column's longest text. */
+/** Returns the width in pixels that each column needs for its longest text. */
 export function getPreferredWidths<Row>(
   columns: readonly Sized<Row>[],
   rows: readonly Row[],
@@ -64,7 +64,7 @@ export function columnWidths<Row>(
 
 export interface TableLayout<Row> {
   readonly shown: readonly Column<Row>[]
-  /** Ids of the columns that do not fit. */
+  /** The IDs of the columns that do not fit. */
   readonly dropped: ReadonlySet<string>
   readonly widths: readonly number[]
   /** The unused width at the end of each row. */
@@ -102,8 +102,8 @@ export function tableLayout<Row>(
 }
 
 /**
- * Builds `grid-template-columns`. An extra track fills any unused width. That track comes last, or just before
- * the menu column if there is one.
+ * Builds the value of `grid-template-columns`. An extra, empty column takes up any unused width. It comes last,
+ * or just before the menu column if the table has one.
  * @param checkboxWidth null if there is no checkbox column
  */
 export function gridTracks(

@@ -1,5 +1,5 @@
-// Copies the selected rows as tab-separated text for spreadsheets. Browsers do not do this for a table that
-// uses CSS grid.
+// When the user copies text that spans several cells, formats it as tab-separated values for spreadsheets.
+// Browsers do this for normal tables, but not for a table that uses CSS grid.
 import type { ClipboardEvent } from 'react'
 import classes from './DataTable.module.css'
 

@@ -1,4 +1,5 @@
-// Builds a facet's sorted options with their counts. Selected values are listed even if no row has them.
+// Builds the options of a table filter, each with its row count. A selected value is always listed, even if
+// no row has that value.
 import { byName } from '../../../shared/text/naturalSort.ts'
 import type { FacetOption } from '../FacetGroup.tsx'
 import type { Facet } from './column.ts'

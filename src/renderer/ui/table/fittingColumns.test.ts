@@ -9,7 +9,7 @@ const columns = [
 ]
 const fitting = (available: number) => [...fittingColumns(columns, available)]
 
-describe('fittingColumns', () => {
+describe('findColumnsThatFit', () => {
   it('keeps all columns if they fit or the width is unknown', () => {
     expect(fitting(500)).toHaveLength(4)
     expect(fitting(0)).toHaveLength(4)
@@ -21,7 +21,7 @@ describe('fittingColumns', () => {
   it('never drops a column without a priority', () => expect(fitting(50)).toEqual(['name']))
 })
 
-describe('widestColumns', () => {
+describe('applyWideVariants', () => {
   const cell = () => null
   const cpu = { id: 'cpu', label: 'CPU', width: 100, cell, wide: { label: 'CPU, 15 min', width: 160, cell } }
   const name = { id: 'name', label: 'Name', width: 200, cell }

@@ -1,7 +1,7 @@
 // Hides table columns until the remaining columns fit. Columns with a higher `priority` number are hidden first.
 import type { Column } from './column.ts'
 
-/** Uses the columns' wide variants if all of them fit. */
+/** Switches the columns to their `wide` variants, but only if all columns still fit afterward. */
 export function widestColumns<Row>(
   columns: readonly Column<Row>[],
   available: number,

@@ -40,7 +40,7 @@ export function useStableOrder(
   const retained = isInUse && last?.queryKey === queryKey ? last.order : null
   const order = stableOrder(retained, sorted, existing)
   const isSettled = last?.queryKey === queryKey && isSame(last.order, order)
-  // Save the order for the next render. Setting state here cannot loop, because `isSettled` is true on that render.
+  // Save the order for the next render. This does not cause a render loop, because `isUnchanged` will be true.
   if (!isSettled) setLast({ queryKey, order })
   return isSettled ? last.order : order
 }

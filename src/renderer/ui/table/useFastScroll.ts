@@ -1,11 +1,11 @@
 // Detects when a list scrolls faster than its rows can render. A single jump in scroll position does not count.
 import { useEffect, useState, type RefObject } from 'react'
 
-/** About two screens per second, which is much too fast to read. */
+/** Fast scrolling can start at this speed. It is about two screens per second, far too fast to read. */
 const FAST_PX_PER_MS = 1.5
 /** Fast scrolling ends below this speed, at which the user can read the rows again. */
 const SLOW_PX_PER_MS = 0.8
-/** The gap between two scroll events that indicates a dropped frame. */
+/** If two scroll events are at least this far apart, the browser has dropped a frame. */
 const DROPPED_FRAME_MS = 28
 /** Time without a scroll event after which scrolling counts as stopped. */
 const IDLE_MS = 120
@@ -16,7 +16,7 @@ interface ScrollSample {
   readonly at: number
 }
 
-/** @param steps the recent samples of one scroll gesture, oldest first */
+/** @param samples the recent scroll positions of one gesture, oldest first */
 export function isScrollingFast(steps: readonly ScrollSample[], wasFast: boolean): boolean {
   const [first, last] = [steps[0], steps.at(-1)]
   if (first === undefined || last === undefined || steps.length < 3) return wasFast
@@ -46,7 +46,8 @@ export function useFastScroll(scroller: RefObject<HTMLElement | null>): number |
       }
       const currentSteps = steps
       clearTimeout(idleTimer)
-      // A slow frame can delay the next scroll event past the timeout, so wait for one more frame.
+      // A slow frame can delay the next scroll event past the timeout. Wait one more frame before deciding that
+      // scrolling has stopped.
       idleTimer = setTimeout(() => requestAnimationFrame(() => steps === currentSteps && onIdle()), IDLE_MS)
     }
     const onIdle = (): void => {

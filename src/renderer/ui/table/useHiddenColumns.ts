@@ -6,7 +6,7 @@ import type { Column } from './column.ts'
 /** Maps a column ID to true if hidden. */
 type ColumnOverrides = Readonly<Record<string, boolean>>
 
-/** Returns the hidden column IDs and a toggle function. If local storage is unavailable, changes are lost on unmount. */
+/** Returns the IDs of the hidden columns, and a function that shows or hides a column. */
 export function useHiddenColumns<Row>(
   table: string,
   columns: readonly Column<Row>[],
@@ -48,6 +48,6 @@ function write(key: string, overrides: ColumnOverrides): void {
   try {
     localStorage.setItem(key, JSON.stringify(overrides))
   } catch {
-    // If storage is unavailable, the column selection is not saved.
+    // If storage is unavailable, the column selection lasts only until the table unmounts.
   }
 }

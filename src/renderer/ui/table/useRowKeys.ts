@@ -1,5 +1,5 @@
 // Keyboard navigation for tables. Arrow keys change the active row, and Enter opens that row.
-// The X key or Space selects the row. If the table has a details pane, Space opens the pane instead.
+// X or Space selects the row. If the table can show a details pane below it, Space opens that pane instead.
 import { useCallback, useLayoutEffect, useRef, useState, type KeyboardEvent, type RefObject } from 'react'
 
 export interface RowKeysInput {
@@ -12,11 +12,11 @@ export interface RowKeysInput {
   readonly onToggle: (id: string, extend: boolean) => void
   readonly onSelectAll: () => void
   readonly onOpen: (id: string) => void
-  /** Null if the table has no pane. */
+  /** Opens the details pane when Space is pressed. If null, Space selects the row. */
   readonly onPane: ((id: string) => void) | null
   /** Receives letter keys that the table does not handle itself. */
   readonly onLetter: (key: string, id: string) => void
-  /** Clears the selection, or the filter if nothing is selected. */
+  /** Closes the details pane below the table, clears the selection or clears the filter, whichever applies first. */
   readonly onEscape: () => void
 }
 
@@ -24,19 +24,19 @@ export interface RowKeys {
   /** The ID of the active row, which is the only row that Tab can focus. */
   readonly activeId: string | null
   readonly setActive: (id: string) => void
-  /** Moves the focus into the table, as ArrowDown in the filter does. */
+  /** Focuses the active row. Called, for example, when the user presses ArrowDown in the filter field. */
   readonly enter: () => void
   readonly onKeyDown: (event: KeyboardEvent) => void
 }
 
-/** A roving tabindex for virtualized rows. */
+/** Implements a roving tabindex: Tab reaches only the active row, and the arrow keys move between rows. */
 export function useRowKeys(input: RowKeysInput): RowKeys {
   const { ids, body, scrollTo } = input
   const [wantedId, setActive] = useState<string | null>(null)
   const activeId = wantedId !== null && ids.includes(wantedId) ? wantedId : (ids[0] ?? null)
   const focusPending = useRef(false)
 
-  // The row may not exist until after scrolling, so retry the focus on each render.
+  // A row is not in the DOM until it scrolls into view, so keep trying to focus it after each render.
   useLayoutEffect(() => {
     if (!focusPending.current || activeId === null) return
     const row = findRow(body.current, activeId)

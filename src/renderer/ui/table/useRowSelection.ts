@@ -1,4 +1,4 @@
-// Row selection: single rows, ranges with Shift, and all filtered rows.
+// Lets the user select single rows, a range of rows with Shift, or all rows that match the filter.
 import { useCallback, useLayoutEffect, useRef } from 'react'
 
 export interface RowSelectionInput {
@@ -15,7 +15,7 @@ export interface RowSelection {
   readonly shown: number
 }
 
-/** Calling the returned `toggle` with `extend` selects all rows from the last toggled row to the given row. */
+/** `toggle(id, true)` works like a Shift-click: it selects all rows from the last toggled row to row `id`. */
 export function useRowSelection(input: RowSelectionInput): RowSelection {
   const latest = useRef(input)
   useLayoutEffect(() => {

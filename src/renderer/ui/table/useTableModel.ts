@@ -1,4 +1,4 @@
-// Filters, facets and sorts a table's rows. It must handle 10,000 rows on every keystroke.
+// Filters and sorts a table's rows. This runs on every keystroke, so it must be fast even with 10,000 rows.
 import { useEffect, useMemo, useSyncExternalStore } from 'react'
 import { sortedBy } from '../sortedBy.ts'
 import type { Column, Facet, SortSource } from './column.ts'
@@ -58,7 +58,7 @@ export function useTableModel<Row extends object>(input: TableModelInput<Row>): 
   return useMemo(() => ({ ordered, ...counts }), [ordered, counts])
 }
 
-/** One batch takes a few milliseconds. */
+/** The number of rows whose search text is computed at a time. One batch takes a few milliseconds. */
 const BATCH_ROWS = 500
 
 /** Precomputes the search text in the background, so that the first keystroke is not slow in a long list. */
@@ -94,7 +94,7 @@ function nestChildRows<Row>(
 
 interface FilterResult<Row> {
   readonly rows: readonly Row[]
-  /** For each facet, the rows that are hidden by that facet alone. */
+  /** For each facet ID, the rows that this facet hides even though they pass all other filters. */
   readonly withoutFacet: ReadonlyMap<string, readonly Row[]>
 }
 
@@ -133,7 +133,7 @@ const createValueFilter =
   (row: Row): boolean =>
     toArray(of(row)).some((value) => selectedValues.includes(value))
 
-/** Many rows share a few values, so matches are cached per value. */
+/** Tests whether a row's facet values contain `word`. Results are cached, because many rows share a value. */
 function createFacetMatcher<Row>({ of }: Facet<Row>, word: string): (row: Row) => boolean {
   const cache = new Map<string, boolean>()
   const matches = (value: string): boolean => {
@@ -146,7 +146,7 @@ function createFacetMatcher<Row>({ of }: Facet<Row>, word: string): (row: Row) =
   return (row) => toArray(of(row)).some(matches)
 }
 
-/** Returns each row's lowercase search text, cached per row. */
+/** Returns a function that gets a row's searchable text in lowercase. The text is cached for each row. */
 function createSearchTextGetter<Row extends object>(
   columns: readonly Column<Row>[],
   rowName: (row: Row) => string,
@@ -162,7 +162,7 @@ function createSearchTextGetter<Row extends object>(
   }
 }
 
-/** Counts lazily, because most facet menus are never opened. */
+/** Rows are counted only on demand, because most filter menus are never opened. */
 function createFacetCounter<Row>({
   rows,
   withoutFacet,

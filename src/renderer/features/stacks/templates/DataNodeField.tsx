@@ -12,7 +12,7 @@ export interface NodeChoice {
   readonly free: number | null
 }
 
-/** Sorted by free disk space, largest first. */
+/** Returns the nodes that can store the app's data. The node with the most free disk space comes first. */
 export function useNodeChoices(placement: TemplateEntry['place']): readonly NodeChoice[] {
   const { nodes } = useCluster()
   const freeDisk = useFreeDisk()
@@ -36,7 +36,7 @@ export function DataNodeField({ label, choices, storage = '', value, onChange, e
   const hasMostFreeSpace = choices.length > 1 && choices[0]?.hostname === value && choices[0].free !== null
   const requiredBytes = Number(/^(\d+) GiB/.exec(storage)?.[1] ?? 0) * 2 ** 30
   const isFull = ({ free }: NodeChoice): boolean => free !== null && free < requiredBytes
-  // If no node has enough space, all nodes stay selectable.
+  // Nodes with too little space are disabled, unless that would leave no node to choose.
   const anyNodeHasSpace = !choices.every(isFull)
   return (
     <Select
@@ -47,7 +47,7 @@ export function DataNodeField({ label, choices, storage = '', value, onChange, e
         !anyNodeHasSpace && choices.length > 0
           ? `No node has ${formatBytes(requiredBytes)} free. The app may run out of space.`
           : hasMostFreeSpace
-            ? `Has the most free disk space of the ${choices.length} nodes.`
+            ? `This node has the most free disk space of the ${choices.length} nodes.`
             : 'The data stays on this node.'
       }
       data={choices.map((each) => ({

@@ -41,7 +41,7 @@ export function FirstVisitNote({ firstVisit: { access, note }, children }: First
 export interface FirstVisitNoticeProps {
   readonly connectionId: string
   readonly stack: string
-  /** Lets the user hide the note once the app is set up. The URL stays visible. */
+  /** If true, the user can hide the note. The app's URLs stay visible. */
   readonly collapsible?: boolean
 }
 
@@ -51,7 +51,7 @@ export function FirstVisitNotice({ connectionId, stack, collapsible = false }: F
   const finishedDeploys = useOperations().filter(
     ({ target, state }) => target.name === stack && state !== 'running',
   ).length
-  // Refetch when the services change, because the URLs depend on them.
+  // The app's URLs depend on its services. Their state is part of the query key, so a change causes a refetch.
   const services = useClusterSelect((cluster) => cluster.services).filter((each) => each.stack === stack)
   const serviceStates = services.map(({ updatedAt, running }) => `${updatedAt} ${running}`).join()
   const { data } = useQuery({
@@ -61,7 +61,8 @@ export function FirstVisitNotice({ connectionId, stack, collapsible = false }: F
       query?.queryKey[1] === connectionId && query.queryKey[3] === stack ? previous : undefined,
     retry: false,
   })
-  // Record the dismissal as a service ID. If the stack is recreated, its service IDs change and the notice reappears.
+  // When the user hides the note, store the ID of one of the stack's services. A recreated stack has new
+  // service IDs, so its note is shown again.
   const [hiddenFor, setHiddenFor] = useLocalStorage({
     key: `swarmdeck.firstVisitHidden.${connectionId}.${stack}`,
     defaultValue: '',

@@ -29,7 +29,7 @@ export function TemplatesPage() {
   const connectionId = useConnectionId()
   const { data, error, refetch } = useQuery(templatesQuery(useClient()))
   const [search, setSearch] = useSearchParams()
-  // Stored per template, so that input survives switching between templates.
+  // Each template has its own form values, so that no input is lost when the user switches templates.
   const [forms, setForms] = useState<Readonly<Record<string, TemplateForm>>>({})
   const rows = useMemo(() => (data?.templates ?? []).map((each, rank): Row => ({ ...each, rank })), [data])
   const selectedKey = search.get('template')
@@ -89,7 +89,7 @@ export function TemplatesPage() {
   )
 }
 
-/** @param isNarrow true if the form is open, which leaves no space for one button per category */
+/** @param isNarrow true if the side pane is open. The toolbar is then too narrow for category buttons. */
 const getFacets = (rows: readonly Row[], isNarrow: boolean): readonly Facet<Row>[] => {
   const categories = [...new Set(rows.map(({ category }) => category))]
   return [

@@ -56,7 +56,7 @@ it('offers only managers for a template that needs the Docker API', () => {
   expect(findDataNodes('manager', target).map(({ hostname }) => hostname)).toEqual(['node1'])
 })
 
-it('reports errors by field, and does not require a port with a domain', () => {
+it('reports errors by field, and does not require a port if a domain is set', () => {
   const form = { ...createDefaultForm(git, target), stack: 'git', port: 3000, node: '' }
   const wrong = { ...form, values: { SSH: '70000', pw: '' } }
   expect(Object.keys(validateTemplateForm(git, wrong, target)).sort()).toEqual([

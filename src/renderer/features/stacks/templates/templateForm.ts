@@ -8,14 +8,14 @@ import type { Service } from '../../../../shared/model/service.ts'
 import { stackName } from '../../../../shared/model/stack.ts'
 import type { TemplateEntry } from '../../../../shared/model/template.ts'
 
-/** Unique across all catalogs. */
+/** Returns a key for the template that is unique across all catalogs. */
 export const templateKey = ({ catalogue, id }: Pick<TemplateEntry, 'catalogue' | 'id'>): string =>
   catalogue === '' ? id : `${catalogue}#${id}`
 
 export interface TemplateTarget {
   readonly nodes: readonly SwarmNode[]
   readonly services: ReadonlyArray<Pick<Service, 'ports' | 'stack' | 'image' | 'labels'>>
-  /** Free bytes by node ID. Omits nodes without metrics. */
+  /** Free disk space in bytes, by node ID. Nodes without metrics have no entry. */
   readonly freeDisk: ReadonlyMap<string, number>
 }
 
@@ -32,7 +32,7 @@ export interface TemplateForm {
   readonly values: Readonly<Record<string, string>>
 }
 
-/** Sorted by free disk space, largest first. */
+/** Returns the nodes that can store the app's data. The node with the most free disk space comes first. */
 export const findDataNodes = (
   place: TemplateEntry['place'],
   { nodes, freeDisk }: Pick<TemplateTarget, 'nodes' | 'freeDisk'>,
@@ -50,7 +50,7 @@ const portsOf = (services: TemplateTarget['services']): Set<number | null> =>
 export function createDefaultForm(template: TemplateEntry, target: TemplateTarget): TemplateForm {
   const { services } = target
   const usedPorts = portsOf(services)
-  const free = (from: number): number => {
+  const reserveFreePort = (from: number): number => {
     let port = from
     while (usedPorts.has(port)) port += 1
     usedPorts.add(port)
@@ -69,11 +69,15 @@ export function createDefaultForm(template: TemplateEntry, target: TemplateTarge
     domain: template.site === null ? '' : defaultDomain(stack, services),
     node: findDataNodes(template.place, target)[0]?.hostname ?? '',
     isPublished: false,
-    port: template.site === null ? '' : free(template.site.port),
+    port: template.site === null ? '' : reserveFreePort(template.site.port),
     values: Object.fromEntries(
       template.fields.map(({ name, of, value }) => [
         name,
-        of === 'password' ? randomPassword() : of === 'port' ? String(free(Number(value) || 20_000)) : value,
+        of === 'password'
+          ? randomPassword()
+          : of === 'port'
+            ? String(reserveFreePort(Number(value) || 20_000))
+            : value,
       ]),
     ),
   }
@@ -94,7 +98,7 @@ export function validateTemplateForm(
   const domain = domainName.safeParse(form.domain)
   if (!domain.success) errors['domain'] = domain.error.issues[0]?.message ?? 'Enter a domain.'
   if (template.place !== null && form.node === '') errors['node'] = 'Choose a node.'
-  // Reserves each valid port, so that later fields cannot reuse it.
+  // Also marks the port as used, so that entering the same port in two fields is an error.
   const portProblem = (input: number | string): string | null => {
     const port = Number(input)
     if (!(port >= 1 && port <= 65_535)) return 'Enter a port from 1 to 65535.'

@@ -1,7 +1,7 @@
 import { useMemo } from 'react'
 import { useMetrics } from '../../../api/metrics.ts'
 
-/** Free bytes by node ID. Omits nodes without metrics. */
+/** Returns the free disk space in bytes, by node ID. Nodes without metrics have no entry. */
 export function useFreeDisk(): ReadonlyMap<string, number> {
   const { nodes } = useMetrics()
   return useMemo(
