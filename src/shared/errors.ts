@@ -103,7 +103,7 @@ export const hints = {
   'operation.failed': 'Fix the reported problem, then try again.',
 
   'compose.invalid': 'Fix the highlighted errors and try again.',
-  'stack.planGone': 'Create a new plan. This one has expired, or the state it was based on has changed.',
+  'stack.planGone': 'Create a new plan. This plan has expired or is no longer up to date.',
   'stack.fileUnchanged': 'Edit the stack file manually.',
   'stack.blocked': 'Fix the errors in the plan first.',
   'stack.jobRunning': 'Wait for the job to finish, or deploy the plan manually.',
@@ -114,7 +114,7 @@ export const hints = {
   'git.failed': 'Check the URL and branch, and that this computer has read access to the repository.',
   'git.loginNeeded': 'Enter a user name and a token with read access to the repository.',
   'git.missing': 'Install Git on this computer, or import the files from disk.',
-  'alert.undelivered': 'Check the address or the command, then send a test.',
+  'alert.undelivered': 'Check the channel’s URL or command, then send a test.',
   'registry.refused':
     'Check the user name and the password or token, and that the account has access to the registry.',
   'registry.helperFailed':

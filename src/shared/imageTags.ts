@@ -1,4 +1,5 @@
-// The tags of the third-party images that Swarmdeck deploys: templates, the proxy, the registry, databases and the network test.
+// The tags of the third-party images that Swarmdeck deploys for templates, Traefik, the built-in registry,
+// databases and the network test.
 
 const tags = {
   alpine: '3.24.1',
@@ -20,7 +21,8 @@ const tags = {
   'grafana/grafana': '12.3.1',
   'jellyfin/jellyfin': '10.11.11',
   'louislam/uptime-kuma': '2.5.3',
-  // Tag changes are offered as updates to deployed stacks, so never change a database's major version here.
+  // Never change a database's major version here. Deployed stacks are offered the new tag as an update, and a
+  // new major version may be unable to read their data.
   mariadb: '11.8.8',
   matomo: '5.13.0-apache',
   'miniflux/miniflux': '2.3.3',

@@ -5,7 +5,7 @@ import { phaseLabels } from './status.ts'
 
 export type PhaseCounts = Readonly<Partial<Record<TaskPhase, number>>>
 
-/** The display order. */
+/** The order in which task phases are displayed. */
 export const phaseOrder: readonly TaskPhase[] = [
   'running',
   'starting',
@@ -37,7 +37,7 @@ export function sumOfPhases(all: readonly PhaseCounts[]): PhaseCounts {
   return Object.fromEntries(sums.filter(([, sum]) => sum > 0))
 }
 
-/** `57 running, 2 starting`, or `none`. */
+/** Returns text such as `57 running, 2 starting`, or `none` if there are no tasks. */
 export function phaseSummary(counts: PhaseCounts): string {
   const labels = phaseOrder.flatMap((phase) => {
     const count = counts[phase] ?? 0

@@ -10,12 +10,12 @@ export const role = z.enum(['viewer', 'operator', 'admin'])
 export type Role = z.infer<typeof role>
 
 export interface AccessRequirement {
-  /** Default: viewer to read, operator to make changes. */
+  /** The minimum role. By default, reading requires `viewer` and making changes requires `operator`. */
   readonly role?: Role
   /**
-   * The IDs of the clusters that the token must have access to.
-   * Use `all` for calls that affect shared resources or Swarmdeck itself.
-   * Defaults to the call's `connectionId`. For a call without a `connectionId`, the default is `all`.
+   * The IDs of the clusters that the token must have access to. Use `all` for calls that affect shared
+   * resources or Swarmdeck itself, and `none` to skip the cluster check.
+   * Defaults to the call's `connectionId`, or to `all` if the call has no `connectionId`.
    */
   readonly clusters?: 'all' | 'none' | readonly string[]
 }

@@ -56,14 +56,14 @@ export const maskSecrets = (text: string, mask = '••••••'): string =
     text,
   )
 
-/** @param value omit if only the name is known */
+/** Omit `value` if only the variable name is known. */
 export const mayBeSecret = (name: string, value?: string): boolean =>
   (secretNamePattern.test(name) && !/_FILE$/i.test(name) && (value === undefined || !isFlagValue(value))) ||
   (value !== undefined && containsSecret(value))
 
 function containsSecret(value: string): boolean {
   if (maskSecrets(value, '') !== value) return true
-  // Base64-encoded `user:password`, keys and cloud credential files
+  // The secret may be encoded in base64, as is common for `user:password`, keys and cloud credential files.
   if (value.length % 4 !== 0 || !/^[A-Za-z0-9+/]{8,}={0,2}$/.test(value)) return false
   const decoded = atob(value)
   return /^[\x21-\x7e]+:[\x21-\x7e]+$/.test(decoded) || maskSecrets(decoded, '') !== decoded

@@ -63,15 +63,18 @@ export function canUseResource(
   )
 }
 
-/** The stack that created a resource, if any, and the services that use it. */
+/**
+ * Returns the objects whose `stack` field determines who owns a resource. These are the services that use the
+ * resource, plus the resource itself if a stack created it.
+ */
 export const ownersOf = (
   resource: { readonly stack: string | null },
   users: readonly { readonly stack: string | null }[],
 ): readonly { readonly stack: string | null }[] => (resource.stack === null ? users : [resource, ...users])
 
 /**
- * Finds the stacks that own any version of each secret or config. All versions count, because a rotation
- * affects them all.
+ * Groups secrets or configs by base name (the name without its version) and returns the owners of each group.
+ * The owners of all versions are combined, because a rotation affects every version.
  */
 export const ownersByBase = (all: readonly SwarmObject[]) =>
   new Map(

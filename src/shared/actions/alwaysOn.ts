@@ -1,7 +1,10 @@
 import { z } from 'zod'
 import { describeAction, labelsFor } from './describeAction.ts'
 
-/** Adds the cluster to the always-on Swarmdeck host, and transfers the cluster's automation rules to that host. */
+/**
+ * Adds the cluster to the always-on host, which is a server that runs Swarmdeck as a service. Also transfers
+ * the cluster's automation rules to that host.
+ */
 export const moveToHost = describeAction(
   z.object({
     kind: z.literal('alwaysOn.move'),

@@ -14,7 +14,7 @@ import { createService } from './services.ts'
 import { volumeName } from './storage.ts'
 
 const onService = labelsFor('service')
-/** Valid both in Docker image names and in Traefik router names. */
+/** An app name must be valid both in Docker image names and in Traefik router names. */
 export const appName = z
   .string()
   .regex(/^[a-z0-9]+(?:[-_][a-z0-9]+)*$/, 'Use lowercase letters and digits, separated by a single - or _.')
@@ -35,8 +35,8 @@ const MIN_MEMORY_BYTES = 6 * 1024 * 1024
 /** Build and runtime settings. Omitted fields stay unchanged. */
 const settingsFields = {
   /**
-   * The Dockerfile stage to build. If empty, the last stage is built. For a new app, the default stage is
-   * detected.
+   * The Dockerfile stage to build. If empty, the last stage is built. If omitted for a new app, Swarmdeck
+   * chooses a stage from the Dockerfile.
    */
   target: z
     .string()
@@ -72,7 +72,10 @@ const settingsFields = {
     .int()
     .refine((bytes) => bytes === 0 || bytes >= MIN_MEMORY_BYTES, 'Docker requires a limit of at least 6 MiB.')
     .optional(),
-  /** An HTTP path such as `/healthz`, a command, or `port` (default) to test the port. Empty disables the check. */
+  /**
+   * An HTTP path such as `/healthz`, a command, or the word `port` (the default), which checks that the app's
+   * port is open. An empty string disables the health check.
+   */
   healthCheck: z
     .string()
     .trim()
@@ -97,19 +100,25 @@ const maskSecretFields = <T extends SecretFields>(request: T): T => ({
     : { address: { ...request.address, password: request.address.password && '…' } }),
 })
 
-/** Builds an image from the context that `apps.look` prepared, distributes it, and creates or updates the service. */
+/**
+ * Builds an image from the files that `apps.look` cloned, distributes the image to the nodes, and creates or
+ * updates the app's service.
+ */
 export const deployApp = describeAction(
   z.object({
     kind: z.literal('app.deploy'),
     app: appName,
     source: appSource,
-    /** These fields come from `apps.look`. The user may have edited the Dockerfile. */
+    /**
+     * `context`, `commit`, `subject`, `type` and `dockerfile` come from the response of `apps.look`. The user
+     * may have edited the Dockerfile.
+     */
     context: z.string().min(1),
     commit: z.string().regex(/^[0-9a-f]{7,40}$/),
     subject: z.string().max(500).default(''),
     type: appType,
     dockerfile: z.string().min(1).max(100_000),
-    /** Reuses the edited Dockerfile for later versions. */
+    /** If true, `dockerfile` is saved with the app and reused for later builds. */
     keepsDockerfile: z.boolean().default(false),
     /** Commits and pushes the Dockerfile, then builds that commit. Only for repositories that have no Dockerfile. */
     saveDockerfile: z.boolean().optional(),
@@ -138,13 +147,16 @@ export const deployApp = describeAction(
      * If omitted, the command is unchanged.
      */
     before: preDeployCommand.optional(),
-    /** Starts each new version as a canary with no traffic until the user switches to it. Unchanged if omitted. */
+    /**
+     * If true, each new version starts as a canary that gets no traffic until the user switches to it. If
+     * omitted, the setting is unchanged.
+     */
     blueGreen: z.boolean().optional(),
     /** Set by `app.preview` to mark the app as a preview. Unchanged if omitted. */
     preview: previewMark.optional(),
     /**
-     * True if auto-deploy started this action. Auto-deploy may not deploy a commit for which a deploy was
-     * already started.
+     * True if auto-deploy started this action. An automatic deploy is rejected if a deploy of the same commit
+     * has already been attempted.
      */
     automatic: z.boolean().default(false),
     acceptDataLoss,
@@ -191,7 +203,7 @@ export const splitTraffic = describeAction(
     percent: z.number().int().min(0).max(100),
     /** If true, the canary's share of traffic increases automatically every ten minutes. */
     grows: z.boolean().default(false),
-    /** The reason for an automatic change, such as a failure. */
+    /** If Swarmdeck changed the traffic split automatically, the reason, such as a failing canary. */
     why: z.string().max(300).default(''),
   }),
   {

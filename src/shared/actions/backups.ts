@@ -6,7 +6,10 @@ import { volumeName } from './storage.ts'
 
 const onVolume = labelsFor('volume')
 const onService = labelsFor('service')
-/** Actions with these fields must set `isShared`, because a destination holds the backups of all clusters. */
+/**
+ * Identifies one backup. Actions with these fields must set `isShared`, because a backup destination holds
+ * the backups of all clusters.
+ */
 const backupFields = { destination: reference, copy: z.string().min(1).max(2000), name: reference }
 const formatItemCount = (length: number): string => (length === 1 ? '1 item' : `${length} items`)
 
@@ -19,9 +22,9 @@ export const backUpData = describeAction(
     /** If `sources` is empty, backs up only the data that this stack uses when the action runs. */
     stack: reference.optional(),
     /**
-     * Services to check for data that cannot be backed up, such as data in unsupported mounts or on unreachable
-     * nodes.
-     * This list affects only the report. `sources` determines what is backed up.
+     * The backup report lists any data of these services that cannot be backed up, such as data in
+     * unsupported mounts or on unreachable nodes. This field does not select the data to back up; `sources`
+     * does.
      */
     reportedServices: z.array(reference).max(2000).optional(),
     destination: reference,
@@ -37,11 +40,14 @@ export const backUpData = describeAction(
     testEveryDays: z.number().int().min(0).max(365).optional(),
     /** What happens to tasks that write to a volume during its backup. Databases keep running while they are dumped. */
     meanwhile: z.enum(['run', 'pause', 'stop']).default('run'),
-    /** Adds secret values and saved credentials to the cluster definition. Requires empty `sources` and an encrypted destination. */
+    /**
+     * If true, secret values and saved credentials are included in the cluster definition (the backup of the
+     * cluster's configuration). `sources` must be empty, and the destination must be encrypted.
+     */
     secretValues: z.boolean().optional(),
     /**
-     * If true, the cluster definition includes images that are not in any registry. Requires empty `sources`
-     * and an encrypted destination.
+     * If true, images that are not in any registry are backed up too. `sources` must be empty, and the
+     * destination must be encrypted.
      */
     images: z.boolean().optional(),
   }),
@@ -68,7 +74,10 @@ export const backUpData = describeAction(
   },
 )
 
-/** Verifies a backup by restoring it into a temporary offline container. Automation rules use `copy: 'newest'`. */
+/**
+ * Verifies a backup by restoring it into a temporary container that has no network access. Automation rules
+ * pass `copy: 'newest'` to test the latest backup.
+ */
 export const testBackup = describeAction(z.object({ kind: z.literal('backup.test'), ...backupFields }), {
   isShared: true,
   verb: () => 'Test the backup of',
@@ -78,7 +87,10 @@ export const testBackup = describeAction(z.object({ kind: z.literal('backup.test
   commands: () => [],
 })
 
-/** Checks whether a cluster definition and its data backups are enough for a rebuild. `name` is for display. */
+/**
+ * Checks whether the cluster could be rebuilt from a saved cluster definition and its data backups. `name` is
+ * used only for display.
+ */
 export const testDefinition = describeAction(
   z.object({
     kind: z.literal('backup.testDefinition'),

@@ -16,7 +16,7 @@ const swarmAddress = z
     /^[A-Za-z0-9._:[\]-]+$/,
     'Enter an address without spaces or slashes, such as 10.0.0.11 or 10.0.0.11:2377.',
   )
-/** Engines in FIPS mode issue version 2 tokens. */
+/** Also accepts the version 2 tokens that Docker issues in FIPS mode, and the masked form `SWMTKN-1-…`. */
 const joinTokenText = z
   .string()
   .trim()
@@ -39,7 +39,10 @@ const describeSwarmAction = (title: string, clause: string): ActionLabels =>
 const withoutKey = <T extends { readonly key?: string | undefined }>(request: T): T =>
   request.key === undefined ? request : { ...request, key: 'SWMKEY-1-…' }
 
-/** The typical path and commands, for display only. The commands that actually run are adapted to each node. */
+/**
+ * This path and the commands below are typical values, used only for display. The commands that actually run
+ * are adapted to each node.
+ */
 const rootDir = '/var/lib/docker'
 const stopEngineCommand = 'sudo systemctl stop docker.socket docker.service'
 const startEngineCommand = 'sudo systemctl start docker.socket docker.service'
@@ -102,8 +105,8 @@ export const initSwarm = describeAction(
 )
 
 /**
- * POST /swarm/init with ForceNewCluster: a manager without quorum becomes the only manager and keeps its state.
- * With autolock this requires the unlock key, which defaults to the stored key.
+ * Recovers from a lost quorum (POST /swarm/init with ForceNewCluster). The connected manager becomes the only
+ * manager and keeps its state. If autolock is on, the unlock key is needed; `key` defaults to the stored key.
  */
 export const forceNewCluster = describeAction(
   z.object({
@@ -130,8 +133,9 @@ export const forceNewCommand = (advertiseAddr: string | undefined): string =>
   ])
 
 /**
- * Forces a new cluster on a manager whose certificate has expired. Docker allows this only if the engine is not
- * in a swarm, so `docker-state.json` is moved out of the swarm directory. The Raft state stays in place.
+ * Returns the commands that force a new cluster on a manager whose certificate has expired. Docker allows
+ * this only if the engine is not in a swarm, so the commands first move `docker-state.json` out of the swarm
+ * directory. The Raft state stays in place.
  */
 export const forceExpiredCommands = (advertiseAddr: string | undefined): string[] => [
   stopEngineCommand,
@@ -209,7 +213,7 @@ export const addMachines = describeAction(
   },
 )
 
-/** Removes a setup's servers from the swarm. If the setup created the swarm, this dissolves it. */
+/** Removes the servers that a swarm setup added. If that setup created the swarm, the swarm is dissolved. */
 export const removeMachines = describeAction(
   z.object({ kind: z.literal('swarm.removeMachines'), ...setupFields }),
   {
@@ -296,7 +300,7 @@ function settingsFlags(from: SwarmSettings | undefined, to: SwarmSettings): stri
   ]
 }
 
-/** In the CLI, `cacert` is a file path. */
+/** The CLI expects a file path in `cacert`, so a placeholder file name stands for the certificate. */
 const externalCaFlag = ({ protocol, url, caCert }: SwarmSettings['externalCas'][number]): string =>
   csvFlag([
     ['protocol', protocol],
@@ -399,7 +403,8 @@ export const backUpSwarm = describeAction(
 
 /**
  * Starts Docker on a manager over a direct connection, which works even if the swarm is down. `node` is the
- * node ID and `name` is for display. Use `restart` if Docker is running but not participating in the swarm.
+ * node ID, and `name` is used only for display. Set `restart` if Docker is running but is not participating
+ * in the swarm.
  */
 export const startEngine = describeAction(
   z.object({

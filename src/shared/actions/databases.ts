@@ -40,7 +40,10 @@ export const addDatabase = describeAction(
       engine: databaseEngine,
       /** Name of the service and network. The default has the form `shop-postgres`. */
       name: databaseName.optional(),
-      /** The image must accept the same environment variables as the official one. Default: the newest supported version. */
+      /**
+       * The image must accept the same environment variables as the official image. Defaults to the newest
+       * supported version.
+       */
       image: imageReference.optional(),
       /** Default: the node with the most free disk space. */
       node: reference.optional(),

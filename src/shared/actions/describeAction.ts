@@ -23,7 +23,7 @@ export type TargetKind = z.infer<typeof targetKind>
 export interface ActionLabels {
   /** For example, `Scaling web to 5`. */
   readonly title: string
-  /** For the audit log, such as `scale to 5 replicas`. */
+  /** Describes the action in the audit log, such as `scale to 5 replicas`. */
   readonly clause: string
   readonly target: { readonly kind: TargetKind; readonly id: string | null; readonly name: string }
 }
@@ -37,7 +37,10 @@ export interface OfferContext {
 
 interface OfferOn<Kind extends string, Target, Input> {
   readonly on: Kind
-  /** The text before the object's name, such as `Scale`. For actions on the whole cluster, no name is appended. */
+  /**
+   * The text that the command palette shows before the object's name, such as `Scale`. For actions on the
+   * whole cluster, the label is shown alone.
+   */
   readonly label: string
   /** Additional search terms. */
   readonly keywords?: string
@@ -58,7 +61,10 @@ export interface ActionDescription<Parsed, Input = Parsed> {
   readonly role?: Role
   /** Boolean fields that only an admin may set to true. */
   readonly adminFields?: readonly string[]
-  /** Whether the action touches resources shared by all clusters. If so, cluster-scoped tokens are denied. */
+  /**
+   * True if the action affects resources that all clusters share. Tokens that are limited to specific
+   * clusters cannot run such an action.
+   */
   readonly isShared?: boolean
   /**
    * Returns every resource that the action changes. If this method is missing or returns null, tokens limited
@@ -67,7 +73,10 @@ export interface ActionDescription<Parsed, Input = Parsed> {
   resources?(request: Input): StackResources
   /** The button text before the target's name, such as `Change image of`. */
   verb(request: Input): string
-  /** The IDs in `request` must already be replaced with names. The result must not contain secrets. */
+  /**
+   * Returns the operation title and the audit log text, which must not contain secrets. The caller must first
+   * replace the IDs in `request` with names.
+   */
   labels(request: Parsed): ActionLabels
   /** Commands to paste into a POSIX shell. Secrets are masked or read from stdin. */
   commands(request: Parsed): string[]
@@ -80,7 +89,10 @@ export interface ActionDescription<Parsed, Input = Parsed> {
 type AnyAction = z.ZodObject<{ kind: z.ZodLiteral<string> }>
 type DescriptionOf<Schema extends AnyAction> = ActionDescription<z.infer<Schema>, z.input<Schema>>
 
-/** Defines an action kind. Its preview and execution are in `features/operations/registry.ts`. */
+/**
+ * Defines an action kind. The code that previews and runs it is registered in the `actions.ts` of its
+ * feature, under `main/features`.
+ */
 export function describeAction<Schema extends AnyAction>(
   schema: Schema,
   description: NoInfer<
@@ -94,7 +106,10 @@ export function describeAction<Schema extends AnyAction>(
 /** The ID or name of a service, node or other object. */
 export const reference = z.string().trim().min(1).max(256)
 
-/** Confirms that a service may lose access to its volume data. Without it, a risky action fails with `data.atRisk`. */
+/**
+ * Set to true to accept that a service may lose access to its volume data. Otherwise, an action with that
+ * risk fails with `data.atRisk`.
+ */
 export const acceptDataLoss = z.boolean().optional()
 
 /** Builds the labels for an action with a single target. */

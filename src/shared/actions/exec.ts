@@ -39,7 +39,7 @@ const schema = z.object({
     .optional(),
   /** `all` runs the command in every running task, one after the other. */
   tasks: z.enum(['one', 'all']).default('one'),
-  /** Applies to each task. */
+  /** The timeout applies to each task separately. */
   timeoutSeconds: z
     .number(TIMEOUT_RANGE)
     .int(TIMEOUT_RANGE)

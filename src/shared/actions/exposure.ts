@@ -1,4 +1,4 @@
-// Fixes that the exposure review offers.
+// Actions that fix security problems found by the exposure review.
 import { z } from 'zod'
 import { shellLine } from '../text/shellQuote.ts'
 import { describeAction, labelsFor, reference } from './describeAction.ts'

@@ -1,4 +1,4 @@
-// Actions that restrict the swarm ports to the nodes.
+// Actions that manage firewall rules, so that only the swarm's nodes can reach the swarm ports.
 import { z } from 'zod'
 import { describeAction, labelsFor } from './describeAction.ts'
 
@@ -12,7 +12,10 @@ export const allowedAddress = z
 const addresses = z.array(allowedAddress).max(100, 'Enter at most 100 addresses.').default([])
 const onCluster = labelsFor('cluster')
 
-/** Installs or updates the rules. Addresses in `allow` stay allowed until a later action lists them in `revoke`. */
+/**
+ * Installs or updates the firewall rules. Addresses in `allow` stay allowed until a later action lists them
+ * in `revoke`.
+ */
 export const restrictPorts = describeAction(
   z.object({ kind: z.literal('cluster.restrictPorts'), allow: addresses, revoke: addresses }),
   {
@@ -20,7 +23,7 @@ export const restrictPorts = describeAction(
     verb: () => 'Restrict the ports of',
     labels: () =>
       onCluster('cluster', 'Restricting the swarm ports', 'restrict the swarm ports to the nodes'),
-    // The commands depend on the addresses of the nodes, so the preview supplies them.
+    // The commands depend on the addresses of the nodes, so they are generated when the action is previewed.
     commands: () => [],
   },
 )

@@ -8,8 +8,8 @@ import { describeAction, labelsFor } from './describeAction.ts'
 export const volumesConfirmation = 'volumes'
 
 /**
- * Selects all nodes that are ready when the action runs. If an alert about nodes triggers a prune, only the
- * nodes in that alert are selected.
+ * A wildcard for all nodes that are ready when the action runs. If an alert about specific nodes triggers the
+ * prune, the wildcard selects only those nodes.
  */
 export const allNodes = '*'
 const formatNodes = (nodes: readonly string[]): string =>
@@ -19,13 +19,13 @@ const formatNodes = (nodes: readonly string[]): string =>
 export const freeSpace = describeAction(
   z.object({
     kind: z.literal('image.prune'),
-    /** IDs, host names or `*`. */
+    /** Node IDs or hostnames, or `*` for all nodes. */
     nodes: z.array(z.string().trim().min(1)).min(1).max(3000),
     /** `untagged` removes only images left over from builds. */
     images: z.enum(['unused', 'untagged', 'none']).default('unused'),
     /**
-     * If true, also removes images that are riskier to delete: images with no record of use by a task, and
-     * images that are not in any registry.
+     * If true, also removes images that are riskier to delete. These are images that no task is known to have
+     * used, and images that cannot be pulled again from a registry.
      */
     uncertain: z.boolean().default(false),
     buildCache: z.boolean().default(true),
@@ -37,7 +37,7 @@ export const freeSpace = describeAction(
     volumes: z.boolean().default(false),
     /** Keeps anything used within this many hours. */
     keepHours: z.number().min(0).max(100_000).default(1),
-    /** Must be `volumes` to confirm removing volumes. */
+    /** To remove volumes, the user must confirm by typing the word `volumes` here. */
     typedName: z.string().default(''),
   }),
   {
@@ -86,7 +86,7 @@ export const pullImage = describeAction(
   z.object({
     kind: z.literal('image.pull'),
     image: imageReference,
-    /** IDs, host names or `*`. */
+    /** Node IDs or hostnames, or `*` for all nodes. */
     nodes: z.array(z.string().trim().min(1)).min(1).max(3000),
   }),
   {

@@ -1,6 +1,6 @@
 // An action is a request to change the cluster, expressed as data. The same object drives the preview, the
 // equivalent docker command, execution, progress tracking, the audit log and undo.
-// This file lists all kinds. `main/features/operations/registry.ts` defines how each is previewed and run.
+// This file lists all kinds. Each feature in `main/features` defines how its actions are previewed and run.
 import { z } from 'zod'
 import { highestRole, type AccessRequirement, type Role } from '../access/access.ts'
 import { mergeStackResources, type StackResources } from '../access/stackScope.ts'
@@ -163,7 +163,7 @@ export const getAffectedResources = (actions: readonly ActionInput[]): StackReso
 /** The text before the target's name, such as `Scale`. */
 export const verbOf = (input: ActionInput): string => getDescription(input).verb(input)
 
-/** The IDs in `input` must already be replaced with names. */
+/** The caller must first replace the IDs in `input` with names, because the labels are shown to the user. */
 export const getActionLabels = (input: Action): ActionLabels => getDescription(input).labels(input)
 
 /** The equivalent docker commands, ready to paste into a POSIX shell. */

@@ -14,7 +14,7 @@ export const createNetwork = describeAction(
     encrypted: z.boolean().default(false),
     attachable: z.boolean().default(false),
     internal: z.boolean().default(false),
-    /** The routing mesh network. A swarm has at most one. */
+    /** If true, creates the ingress network, which carries the routing mesh. A swarm has at most one. */
     ingress: z.boolean().default(false),
     subnets: z
       .array(

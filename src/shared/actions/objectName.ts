@@ -1,7 +1,7 @@
 // Helpers for secret, config and network actions.
 import { z } from 'zod'
 
-/** SwarmKit's naming rules. */
+/** SwarmKit's rules for the names of secrets, configs and networks. */
 export const objectName = z
   .string()
   .trim()

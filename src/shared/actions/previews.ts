@@ -6,7 +6,10 @@ import { describeAction, labelsFor } from './describeAction.ts'
 
 const onService = labelsFor('service')
 
-/** Runs a branch or pull request as a separate app. An existing preview gets the latest commit and settings. */
+/**
+ * Deploys a branch or pull request as a separate app. If the preview already exists, it is updated to the
+ * latest commit and settings.
+ */
 export const createPreview = describeAction(
   z.object({
     kind: z.literal('app.preview'),

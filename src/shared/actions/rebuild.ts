@@ -3,7 +3,10 @@ import { z } from 'zod'
 import { maskValues } from './apps.ts'
 import { acceptDataLoss, describeAction, labelsFor, reference } from './describeAction.ts'
 
-/** `copy` is the path of a cluster definition's manifest at the destination. */
+/**
+ * Identifies the backup of the cluster's configuration. `copy` is the path of its manifest at the backup
+ * destination.
+ */
 const definitionFields = { destination: reference, copy: z.string().min(1).max(2000) }
 
 export const rebuildScope = z.discriminatedUnion('kind', [
@@ -19,9 +22,12 @@ export const rebuildCluster = describeAction(
   z.object({
     kind: z.literal('cluster.rebuild'),
     scope: rebuildScope,
-    /** Maps old nodes to new nodes, by ID or hostname. Omitted nodes get the proposed replacement. */
+    /**
+     * Maps old nodes to new nodes, by ID or hostname. A node that is not listed is replaced with the node
+     * that `rebuild.propose` suggests.
+     */
     nodes: z.record(reference, reference).default({}),
-    /** Values for the secrets that the proposal lists, by name. */
+    /** The values that the user entered for the secrets listed by `rebuild.propose`, keyed by secret name. */
     secrets: z.record(reference, z.string().max(MAX_SECRET_LENGTH)).default({}),
     acceptDataLoss,
   }),

@@ -72,7 +72,10 @@ const createCommands = (
 
 const describeRotate = (kind: Kind, name: string): ActionLabels =>
   labelsFor(kind)(name, `Rotating ${name}`, 'create a new version and switch every service to it')
-/** The commands contain placeholders, because the affected services and the new name are unknown until the preview. */
+/**
+ * The commands contain placeholders, because the affected services and the new name are not known until the
+ * action is previewed.
+ */
 const rotateCommands = (kind: Kind, name: string): string[] => [
   shellLine(['docker', kind, 'create', `${name}_new`, '-']),
   `docker service update --${kind}-rm ${name} --${kind}-add source=${name}_new,target=… SERVICE`,
@@ -80,7 +83,7 @@ const rotateCommands = (kind: Kind, name: string): string[] => [
 
 const describeLabelChange = (kind: Kind, name: string): ActionLabels =>
   labelsFor(kind)(name, `Labeling ${name}`, 'change its labels')
-/** The Docker CLI has no equivalent of POST /secrets/{id}/update. */
+/** Label changes show no command, because the Docker CLI cannot update a secret or config. */
 const noCommand = (): string[] => []
 
 const describeRemove = (kind: Kind, names: readonly string[]): ActionLabels => {

@@ -62,7 +62,10 @@ export const changeImage = describeAction(
     service: reference,
     image: imageReference,
     from: z.string().optional(),
-    /** If true, sends registry credentials, like `--with-registry-auth`. Otherwise the service keeps its current ones. */
+    /**
+     * If true, sends registry credentials, like `--with-registry-auth`. Otherwise the service keeps its
+     * current credentials.
+     */
     withRegistryAuth: z.boolean().default(false),
     stackFile,
     /**
@@ -72,7 +75,10 @@ export const changeImage = describeAction(
     newest: z.enum(['build', 'patch', 'minor']).optional(),
     /** Images to skip. An automation rule adds an image here if deploying that image failed or was rolled back. */
     except: z.array(imageReference).max(1000).optional(),
-    /** The service's image when the automation rule was saved or last ran. Used to detect changes made by others. */
+    /**
+     * The image that the service had when the automation rule was saved or last ran. The rule uses it to
+     * detect that someone else has changed the image.
+     */
     lastImage: z.string().optional(),
     acceptDataLoss,
   }),
@@ -107,8 +113,8 @@ export const changeImage = describeAction(
 const shortImage = (image: string): string => image.replace(/@.*$/, '').replace(/^.*\//, '')
 
 /**
- * Finds the edited mounts. Swarmdeck preserves their other options, such as NFS settings. The Docker command
- * shown to the user would lose those options.
+ * Returns the existing mounts that the user edited. The equivalent Docker command needs a warning for each
+ * one, because `--mount-add` drops options that Swarmdeck preserves, such as NFS settings.
  */
 const changedMounts = (change: ServiceChange): MountSetting[] =>
   change.field !== 'mounts'
@@ -125,13 +131,16 @@ const withoutVariables = (changes: readonly ServiceChange[]): ServiceChange[] =>
 const movesToOtherStack = (change: z.input<typeof serviceChange>): boolean =>
   change.field === 'labels' && change.name === stackLabel
 
-/** Changes several settings in one update. All others stay unchanged. */
+/** Changes several settings of a service in one update. Settings that are not listed stay unchanged. */
 export const editService = describeAction(
   z.object({
     kind: z.literal('service.edit'),
     service: reference,
     changes: z.array(serviceChange).min(1, 'Change a setting first.').max(2000),
-    /** If true, sends registry credentials, like `--with-registry-auth`. Otherwise the service keeps its current ones. */
+    /**
+     * If true, sends registry credentials, like `--with-registry-auth`. Otherwise the service keeps its
+     * current credentials.
+     */
     withRegistryAuth: z.boolean().default(false),
     stackFile,
     acceptDataLoss,

@@ -13,7 +13,10 @@ const deployCommands = ({ stack }: { readonly stack: string }): string[] => [
   shellLine(['docker', 'stack', 'deploy', '-c', 'docker-compose.yml', stack]),
 ]
 
-/** Applies a plan from `stacks.plan`. Errors: `stack.planGone`, `engine.conflict`. */
+/**
+ * Applies a plan from `stacks.plan`. Throws `stack.planGone` if the plan has expired, and `engine.conflict`
+ * if the stack changed after the plan was made.
+ */
 export const deployStack = describeAction(
   z.object({ kind: z.literal('stack.deploy'), stack: stackName, plan: planId, acceptDataLoss }),
   {
@@ -25,8 +28,9 @@ export const deployStack = describeAction(
 )
 
 /**
- * Plans and deploys the latest commit of the stack's repository. Errors: `git.*`, `compose.invalid`, and
- * `stack.blocked` if the plan has errors, removes something or is unsafe to deploy unattended.
+ * Plans and deploys the latest commit of the stack's repository.
+ * Throws `stack.blocked` if the plan has errors, removes something or is unsafe to deploy unattended. Can
+ * also throw `compose.invalid` or a `git.*` error.
  */
 export const deployNewest = describeAction(
   z.object({
@@ -35,7 +39,8 @@ export const deployNewest = describeAction(
     /** Changes the stack's repository, branch or path. Omitted fields keep their values. */
     from: gitLocation
       .partial()
-      // Reject URLs with credentials, because actions are displayed and stored in rules.
+      // Reject URLs that contain credentials, because the action is shown on screen and can be stored in an
+      // automation rule.
       .refine(({ url = '' }) => !/^https?:\/\/[^/]*@/i.test(url), {
         path: ['url'],
         message: 'Remove the credentials from the URL, and save them as Git credentials instead.',
@@ -52,7 +57,10 @@ export const deployNewest = describeAction(
   },
 )
 
-/** Restores a revision by applying a plan from `stacks.planRevision`. If `plan` is omitted, it is computed first. */
+/**
+ * Restores a revision by applying a plan from `stacks.planRevision`. If `plan` is omitted, a new plan is
+ * computed first.
+ */
 export const restoreStack = describeAction(
   z.object({
     kind: z.literal('stack.restore'),

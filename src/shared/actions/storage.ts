@@ -24,8 +24,8 @@ const volumeFields = {
   options: volumeOptions,
   labels: labels.default({}),
   /**
-   * If the password in the options is masked (`password=…`), the real password is read from this saved network
-   * share.
+   * A saved network share. If the password in `options` is masked (`password=…`), the password of this share
+   * is used.
    */
   profile: z.string().optional(),
 }
@@ -107,13 +107,15 @@ export const migrateVolume = describeAction(
     name: volumeName,
     ...volumeFields,
     /**
-     * Whether to copy the data to the new volume. Required except in a preview, so that data is never left behind by
-     * accident.
+     * Whether to copy the data to the new volume. There is no default, so that data is never left behind by
+     * accident. The field may be omitted only when the action is previewed.
      */
     copy: z.boolean().optional(),
     /** IDs of the nodes to copy from. Use this to avoid mixing data from several nodes on one network share. */
     copyFrom: z.array(node).max(500).optional(),
-    /** An image with a shell and cp. Required for `copy`. */
+    /**
+     * The image of the container that copies the data. It needs a shell and `cp`. Required if `copy` is true.
+     */
     image: z.string().trim().optional(),
     /** Scales the services to zero during the copy, so that nothing is written to the volume. */
     stopFirst: z.boolean().default(false),
@@ -139,7 +141,10 @@ export const moveService = describeAction(
     kind: z.literal('service.move'),
     service,
     node: node.max(256),
-    /** The image of the helper containers. Default: the service's image if it has the required programs, or BusyBox. */
+    /**
+     * The image for the temporary containers that copy the data. Defaults to the service's image if that has
+     * the required programs, and to BusyBox otherwise.
+     */
     image: z.string().trim().max(512).optional(),
     stackFile,
   }),
@@ -153,7 +158,8 @@ export const moveService = describeAction(
           hasMovableData(each) ? { kind: 'service.move', service: each.name, node: '' } : null,
       },
     ],
-    // Stack-scoped tokens are denied, because services of other stacks can share the volumes.
+    // `resources` is omitted on purpose, so stack-scoped tokens cannot run this action. Services of other
+    // stacks may share the volumes and would be moved too.
     verb: () => 'Move',
     labels: (action) =>
       onService(
@@ -165,7 +171,10 @@ export const moveService = describeAction(
   },
 )
 
-/** Mounts a volume in a service. Without driver options, each node uses its existing volume or creates a local one. */
+/**
+ * Mounts a volume in a service. If no driver options are given, each node uses its existing volume of that
+ * name, or creates a local volume.
+ */
 export const mountVolume = describeAction(
   z.object({
     kind: z.literal('volume.mount'),

@@ -17,14 +17,14 @@ export const appAddress = z.object({
     .max(500)
     .regex(/^(?:\/[^\s`]*)?$/, 'The path must start with /.')
     .default(''),
-  /** The basic auth user. Empty makes the app public. */
+  /** The username for HTTP basic authentication. If empty, the app is public. */
   user: z
     .string()
     .trim()
     .max(100)
     .regex(/^[^\s:,]*$/, 'A user name cannot contain spaces, colons or commas.')
     .default(''),
-  /** Added to every response. */
+  /** HTTP headers that Traefik adds to every response. */
   headers: z
     .record(
       z.string().regex(/^[A-Za-z0-9-]+$/, 'Use only letters, digits and hyphens in a header name.'),

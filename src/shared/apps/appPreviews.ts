@@ -25,8 +25,8 @@ export const previewSettingsLabel = (settings: PreviewSettings): Record<string, 
 const dismissedKey = 'swarmdeck.app.dismissed'
 const MAX_DISMISSED_PREVIEWS = 50
 /**
- * Returns `BRANCH COMMIT` for each manually removed preview. These previews are not recreated until the next
- * commit.
+ * Returns a `BRANCH COMMIT` entry for each preview that the user removed. Such a preview is not recreated
+ * until its branch gets a new commit.
  */
 const readDismissed = (labels: Labels): string[] =>
   parseJsonLabel(z.array(z.string()), labels[dismissedKey]) ?? []
@@ -67,7 +67,10 @@ function matchesPattern(pattern: string, branch: string): boolean {
 export const previewsOf = <T extends Pick<Service, 'labels'>>(app: string, services: Iterable<T>): T[] =>
   [...services].filter(({ labels }) => readPreviewMark(labels)?.of === app)
 
-/** Whether two previews have the same source. For forks, compares pull request numbers, as branch names can collide. */
+/**
+ * Whether two previews come from the same branch or pull request. Previews of forks are compared by pull
+ * request number, because different forks can use the same branch name.
+ */
 export const isSameOrigin = (one: PreviewMark, other: PreviewMark): boolean =>
   one.isFork || other.isFork
     ? one.pullRequest?.number === other.pullRequest?.number
@@ -82,8 +85,8 @@ export const isPreviewVolume = (preview: string, volume: string): boolean =>
   volume.startsWith(`${preview}-data`) && /^\d*$/.test(volume.slice(`${preview}-data`.length))
 
 /**
- * Docker limits service names to 63 characters. The name of the pre-deploy job adds 15 characters to the app
- * name.
+ * Docker limits service names to 63 characters. This limit leaves room for the app's pre-deploy job, whose
+ * name is 15 characters longer than the app name.
  */
 const MAX_NAME_LENGTH = 48
 
@@ -130,7 +133,7 @@ export function previewNames(
 const truncate = (text: string, maxLength: number): string =>
   text.slice(0, maxLength).replaceAll(/^[-_]+|[-_]+$/g, '')
 
-/** Six hexadecimal digits. */
+/** Returns six hexadecimal digits. */
 function shortHash(text: string): string {
   let hash = 0
   for (let index = 0; index < text.length; index++) hash = (hash * 131 + text.charCodeAt(index)) % 16_777_213

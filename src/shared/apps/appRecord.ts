@@ -41,9 +41,15 @@ const appRecordSchema = z.object({
   builtOn: z.string().default(''),
   /** The registry for the app's images. If empty, the images are copied directly to the nodes. */
   registry: z.string().default(''),
-  /** An HTTP path, a command, `port`, or empty for no health check. If omitted, a check is chosen to suit the image. */
+  /**
+   * An HTTP path, a command, or the word `port` to check that the app's port is open. An empty string
+   * disables the health check. If omitted, Swarmdeck chooses a check that suits the image.
+   */
   healthCheck: z.string().optional(),
-  /** The names of the build secrets. Any Swarmdeck instance that deploys the app must have their values stored. */
+  /**
+   * The names of the build secrets. The values are not in the label, so each Swarmdeck instance that deploys
+   * the app must store them itself.
+   */
   buildSecrets: z.array(z.string()).default([]),
   /** The Dockerfile stage to build. Default: the last stage. */
   target: z.string().optional(),
@@ -75,9 +81,9 @@ export const withVersion = (versions: readonly AppVersion[], newest: AppVersion)
 const claimKey = 'swarmdeck.app.claim'
 const claimSchema = z.object({ commit: z.string(), by: z.string(), at: z.iso.datetime() })
 /**
- * Records the commit of the last deployment and who started it. The record survives a failed or interrupted
- * deployment.
- * This ensures that each commit is auto-deployed only once, even if several Swarmdeck instances watch the repository.
+ * Records the commit of the last deploy and who started it. The record remains even if the deploy fails or is
+ * interrupted. As a result, each commit is auto-deployed only once, even if several Swarmdeck instances watch
+ * the repository.
  */
 export type DeployClaim = z.infer<typeof claimSchema>
 export const readDeployClaim = (labels: Readonly<Record<string, string>>): DeployClaim | null =>
@@ -97,7 +103,7 @@ const canarySchema = z.object({
    * unknown.
    */
   errorsBefore: z.number().nullable().default(null),
-  /** The reason for an automatic traffic rollback, or empty if there was none. */
+  /** Why traffic was automatically moved back to the current version. Empty if that has not happened. */
   wentBack: z.string().default(''),
 })
 /** The state of a canary release, stored in a label on the canary service. */
@@ -130,8 +136,9 @@ export function weightsFor(
 const gcd = (a: number, b: number): number => (b === 0 ? a : gcd(b, a % b))
 
 /**
- * Returns the repository's latest commit, or null if that commit is already running or was the last one built.
- * A commit that was built earlier still counts as new, because a force push can reset the branch to it.
+ * Returns the repository's latest commit if it needs to be deployed. Returns null if that commit is already
+ * running or was the last one built. The commit of an older build still counts as new, because a force push
+ * can reset the branch to it.
  */
 export function newCommitOf(
   { versions, current }: Pick<App, 'versions' | 'current'>,

@@ -32,7 +32,10 @@ export const findStages = (text: string): string[] =>
     ([, name = '']) => name,
   )
 
-/** If the last stage is for development, returns a production stage. Otherwise returns '' to build the last stage. */
+/**
+ * Chooses the Dockerfile stage to build. If the last stage is for development, looks for a production stage
+ * instead. An empty string selects the last stage.
+ */
 export function defaultStage(stages: readonly string[]): string {
   const isDevStage = /^(?:dev|debug|test|lint|ci)/i.test(stages.at(-1) ?? '')
   return isDevStage ? (stages.findLast((name) => /^(?:prod|release|final|run)/i.test(name)) ?? '') : ''

@@ -41,7 +41,7 @@ test('updates options set by an earlier Swarmdeck release', () => {
   expect(hasOutdatedArgs(updateProxyArgs([...earlier, '--accesslog=true'], settings), settings)).toBe(false)
 })
 
-test('a deployed proxy is offered longer read timeouts, and keeps a timeout that was set by hand', () => {
+test('an existing Traefik service is offered longer read timeouts, but keeps a manually set timeout', () => {
   const isTimeout = (arg: string): boolean => /readTimeout/i.test(arg)
   const byHand = '--entrypoints.web.transport.respondingtimeouts.readtimeout=0'
   const deployed = [...proxyArgs(settings).filter((arg) => !isTimeout(arg)), byHand]

@@ -20,8 +20,8 @@ export const proxyNetwork = {
 export const isTraefik = (image: string): boolean => /(?:^|\/)traefik(?:[:@]|$)/.test(image)
 
 /**
- * Traefik releases before 2.11.31 and 3.6.1 use an API version that Docker Engine 29 rejects. Those releases
- * then find no services.
+ * Docker Engine 29 rejects the API version that Traefik used before 2.11.31 and 3.6.1. Those older Traefik
+ * releases cannot discover any services on it.
  */
 export function isTooOldFor(engineVersion: string, image: string): boolean {
   const [, major, minor, patch] = /traefik:v?(\d+)\.(\d+)(?:\.(\d+))?/.exec(image)?.map(Number) ?? []
@@ -59,7 +59,8 @@ export function proxyArgs({ email, staging, redirect, domain }: ProxySettings): 
     '--providers.swarm.endpoint=unix:///var/run/docker.sock',
     '--providers.swarm.exposedByDefault=false',
     `--providers.swarm.network=${proxyNetwork.name}`,
-    // Traefik has only 2 seconds to stop routing to a task before Docker stops that task, so refresh every second.
+    // Refresh every second. Traefik has only 2 seconds to stop routing to a task before Docker stops the
+    // task.
     '--providers.swarm.refreshSeconds=1',
     '--providers.providersThrottleDuration=0',
     // Connections to a removed task hang instead of being refused. Time out quickly to try another task.
@@ -81,7 +82,10 @@ export function proxyArgs({ email, staging, redirect, domain }: ProxySettings): 
 
 const optionName = (arg: string): string => (arg.split('=')[0] ?? arg).toLowerCase()
 
-/** Returns the Traefik arguments for `settings`. Keeps any existing read timeout, since the user may have set it. */
+/**
+ * Returns the Traefik arguments for `settings`. A read timeout that is already in `args` is kept, because the
+ * user may have set it.
+ */
 const desiredArgs = (args: readonly string[], settings: ProxySettings): string[] =>
   proxyArgs(settings).map((arg) =>
     READ_TIMEOUT_ARGS.includes(arg)
@@ -97,7 +101,9 @@ export function updateProxyArgs(args: readonly string[], settings: ProxySettings
   return [...desiredArgs(args, settings), ...args.filter((arg) => !isManaged(arg))]
 }
 
-/** Whether the arguments differ from the ones this release would set, for example after a Swarmdeck upgrade. */
+/**
+ * Whether Traefik is missing an argument that this Swarmdeck release would set, for example after an upgrade.
+ */
 export const hasOutdatedArgs = (args: readonly string[], settings: ProxySettings): boolean =>
   desiredArgs(args, settings).some((arg) => !args.includes(arg))
 

@@ -13,7 +13,7 @@ import {
 
 export type { ComposeKey } from './schemaShapes.ts'
 
-/** A stack file that has no `version` key is read as version 3.LATEST_MINOR_VERSION. */
+/** The newest stack file format is 3.13. A file without a `version` key is read as that version. */
 export const LATEST_MINOR_VERSION = 13
 
 const name = /^[a-zA-Z0-9._-]+$/
@@ -70,8 +70,8 @@ export const topLevelKeys: readonly ComposeKey[] = [
 export const composeShape: MapShape = map(topLevelKeys, { extensions: 4 })
 
 /**
- * @param path keys from the root, with `[]` for a list item: `['services', 'web', 'ports', '[]', 'target']`
- * @returns null if the last segment is unknown or a user-defined name
+ * Returns the definition of the key at a path, such as `['services', 'web', 'ports', '[]', 'target']`. The
+ * segment `[]` stands for a list item. Returns null if the last segment is unknown or is a user-defined name.
  */
 export function keyAt(path: readonly string[]): ComposeKey | null {
   const last = path.at(-1)
@@ -80,11 +80,17 @@ export function keyAt(path: readonly string[]): ComposeKey | null {
   return keysUnder(path.slice(0, -1)).find((each) => each.name === last) ?? null
 }
 
-/** The keys allowed under a path, most common first. Empty if the value is not a mapping or the user chooses its keys. */
+/**
+ * Returns the keys that are allowed under a path, most common first. The list is empty if the value is not a
+ * mapping, or if its keys are user-defined.
+ */
 export const keysUnder = (path: readonly string[]): readonly ComposeKey[] =>
   mapsAt(path).flatMap((each) => each.keys)
 
-/** Returns the help text for user-defined keys under a path, such as service names. Null if the path allows none. */
+/**
+ * Returns the help text for user-defined keys under a path, such as service names. Returns null if the path
+ * has no user-defined keys.
+ */
 export const namesUnder = (path: readonly string[]): string | null =>
   mapsAt(path).find((each) => each.names !== undefined)?.names?.doc ?? null
 

@@ -11,7 +11,7 @@ const sourceOf = (text: string): StackSource => ({
 const motd = { kind: 'config', key: 'motd', name: 'shop_motd_v2' } as const
 const renamed = (text: string): string | undefined => renameFileObject(sourceOf(text), motd)?.files[0]?.text
 
-describe('a new name in the file', () => {
+describe('renaming a secret or config in a stack file', () => {
   it.each([
     [
       'before the other keys, with the same indentation',
@@ -37,7 +37,7 @@ describe('a new name in the file', () => {
     expect(renamed(text)).toBe(after)
   })
 
-  it('is written to the last merged file that declares the object', () => {
+  it('writes the new name to the last merged file that declares the object', () => {
     const text = 'configs:\n  motd: { file: x }\n'
     const files = ['a.yml', 'b.yml', 'c.yml'].map((path) => ({ path, text, encoding: 'utf8' as const }))
     const source: StackSource = { files, compose: ['a.yml', 'b.yml'], env: {}, profiles: [] }
@@ -45,7 +45,7 @@ describe('a new name in the file', () => {
     expect(texts).toEqual([false, true, false])
   })
 
-  it('is not written if the name uses a variable or the version does not support name', () => {
+  it('writes nothing if the name contains a variable or the file version does not support the name key', () => {
     expect(renamed('configs:\n  motd:\n    name: motd-${VERSION}\n    file: x\n')).toBeUndefined()
     expect(renamed('version: "3.3"\nconfigs:\n  motd:\n    file: x\n')).toBeUndefined()
     expect(renamed('services: {}\n')).toBeUndefined()

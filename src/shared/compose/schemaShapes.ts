@@ -37,9 +37,12 @@ export interface MapShape extends Versioned {
     /** If true, a key that does not match `pattern` is rejected instead of ignored. */
     readonly strict: boolean
   }
-  /** The first minor version that accepts and ignores unknown keys. */
+  /**
+   * The first 3.x file version that ignores unknown keys instead of rejecting them, as a minor version
+   * number.
+   */
   readonly allowsUnknownSince?: number
-  /** The first minor version that accepts `x-` keys. */
+  /** The first 3.x file version that accepts `x-` keys, as a minor version number. */
   readonly extensions?: number
   readonly required?: readonly string[]
 }

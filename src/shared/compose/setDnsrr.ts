@@ -31,7 +31,8 @@ function editText(text: string, service: unknown): string | null {
   const deploy: unknown = service.get('deploy', true)
   if (isMap(deploy) && deploy.anchor === undefined)
     return setYamlValue(text, deploy, 'endpoint_mode', 'dnsrr')
-  // A new `deploy` key would replace the settings that a merge key provides.
+  // If the service inherits `deploy` through a YAML merge key (`<<`), adding a `deploy` key would discard the
+  // inherited settings.
   if (deploy !== undefined || service.has('<<')) return null
   return setYamlValue(text, service, 'deploy', '{ endpoint_mode: dnsrr }')
 }

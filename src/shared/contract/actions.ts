@@ -38,7 +38,10 @@ export const actionsContract = {
     show: operationFor,
     stacks: { about: ({ operationId }) => toStackResources('operation', operationId) },
   }),
-  /** Emits all operations since Swarmdeck started, then each change. Merge the items by ID. */
+  /**
+   * Emits all operations since Swarmdeck started, then only the operations that change. The client must merge
+   * them by ID.
+   */
   watch: stream(
     'coalesced',
     z.void(),

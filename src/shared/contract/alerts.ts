@@ -18,7 +18,8 @@ import { toStackResources } from '../access/stackScope.ts'
 export const alertsContract = {
   /** A cluster's open and recently resolved alerts, newest first. Emits on every change. */
   watch: stream('latest', onConnection, z.array(alert), {
-    // Hide alerts about Swarmdeck itself from cluster-scoped tokens, because they can reveal other hosts.
+    // Alerts about Swarmdeck itself can reveal other hosts, so they are hidden from tokens that are limited
+    // to specific clusters.
     show: (all, access) => all.filter(({ connectionId }) => canSeeCluster(access, connectionId)),
     stacks: { show: (all, own) => all.filter((each) => own.has(each.connectionId, alertResources(each))) },
   }),
@@ -41,8 +42,8 @@ export const alertsContract = {
   removeRule: command(z.object({ id: z.string() }), z.void()),
   addChannel: command(channelDraft, alertChannel, { role: 'admin' }),
   /**
-   * Updates a notification channel. The same alert rules keep using it unless `to.rules` is set. Errors:
-   * `engine.notFound`
+   * Updates a notification channel. The channel stays assigned to the same alert rules unless `to.rules` is
+   * set. Throws `engine.notFound` if the channel does not exist.
    */
   changeChannel: command(z.object({ id: z.string(), to: channelChange }), z.void(), { role: 'admin' }),
   /** Also removes the channel from all rules. */
@@ -51,7 +52,7 @@ export const alertsContract = {
   setQuietHours: command(z.object({ id: z.string(), quiet: quietHours.nullable() }), z.void(), {
     role: 'admin',
   }),
-  /** Sends a test message and returns the response. Errors: `alert.undelivered` */
+  /** Sends a test message and returns the response. Throws `alert.undelivered` if sending fails. */
   testChannel: command(z.object({ id: z.string() }), z.object({ detail: z.string() })),
   /** Pass `until: null` to unmute. */
   mute: command(z.object({ ids: z.array(z.number().int()), until: z.iso.datetime().nullable() }), z.void(), {

@@ -16,22 +16,34 @@ import { command, query, stream } from './define.ts'
 const admin = { role: 'admin', clusters: 'all' } as const
 
 export const alwaysOnContract = {
-  /** Also checks whether the host is running. Null if no host is configured. */
+  /**
+   * Returns the always-on host after checking whether it is running. Returns null if no host is configured.
+   */
   get: query(z.void(), alwaysOnHost.nullable(), admin),
-  /** Tests the connection first. Errors: `port.closed` if the service is not running; `ssh.*`; `host.*`. */
+  /**
+   * Tests the connection to a server, then saves the server as the always-on host. Throws `port.closed` if
+   * the Swarmdeck service is not running there. `ssh.*` and `host.*` errors are passed on.
+   */
   attach: command(z.object({ endpoint }), alwaysOnHost, admin),
   /** Disconnects from the always-on host without stopping it. */
   detach: command(z.void(), z.void(), admin),
   /**
-   * Opens an RPC transport through which the UI calls the always-on host. The stream ends when the connection closes.
-   * Errors: same as `attach`, `host.otherVersion`, `engine.notFound` if a different host is configured.
+   * Opens an RPC transport through which the UI calls the always-on host. The stream ends when the connection
+   * closes.
+   * Throws `host.otherVersion` if the host runs a different Swarmdeck version, and `engine.notFound` if
+   * `name` is not the configured host. Can also throw the same errors as `attach`.
    */
   wire: stream('lossless', z.object({ name: z.string() }), relayMessage, admin),
-  /** Sends one frame over the transport that `wire` opened. Errors: `rpc.disconnected` */
+  /**
+   * Sends one RPC frame over the transport that `alwaysOn.wire` opened. Throws `rpc.disconnected` if the
+   * transport is closed.
+   */
   send: command(z.object({ id: z.string(), frame: z.string() }), z.void(), admin),
-  /** Opens the web UI that the always-on host serves in the local browser. Errors: same as `attach`. */
+  /** Opens the always-on host's web UI in the local browser. Throws the same errors as `attach`. */
   open: command(z.void(), z.void(), admin),
-  /** Previews moving each cluster to the host. Errors: same as `attach`. */
+  /**
+   * Lists, for each cluster, what would be moved to the always-on host. Throws the same errors as `attach`.
+   */
   plan: query(z.void(), z.array(alwaysOnMove), admin),
   /** Called on the always-on host. Returns hashes of its webhook and heartbeat URLs, because the URLs are secrets. */
   urlDigests: query(
@@ -40,8 +52,8 @@ export const alwaysOnContract = {
     admin,
   ),
   /**
-   * Called on the always-on host. Imports a rule with its ID, state and run history.
-   * Errors: `connection.readOnly`, `engine.conflict`
+   * Called on the always-on host. Imports an automation rule with its ID, state and run history. Can throw
+   * `connection.readOnly` or `engine.conflict`.
    */
   takeRule: command(movedRule, z.void(), admin),
   /** Called on the always-on host. Returns the start time of each stack's latest revision. */
@@ -77,6 +89,9 @@ export const heartbeatContract = {
   /** Sets the heartbeat URL. The first heartbeat is sent within a few seconds. */
   set: command(heartbeatInput, heartbeat, admin),
   remove: command(z.void(), z.void(), admin),
-  /** Sends one request now. Errors: `engine.notFound` if no URL is set, `alert.undelivered` */
+  /**
+   * Sends one heartbeat now. Throws `engine.notFound` if no URL is set, and `alert.undelivered` if the
+   * request fails.
+   */
   test: command(z.void(), heartbeat, admin),
 }

@@ -34,8 +34,8 @@ export const appContract = {
     { clusters: 'none', stacks: stackIndependent },
   ),
   /**
-   * Which process runs background work, such as recording metrics. The desktop app and the browser host can
-   * share a data folder, and only one of them does this work at a time.
+   * Reports which process runs background work, such as recording metrics. The desktop app and Swarmdeck's
+   * web server can share a data folder, but only one of them does this work at a time.
    */
   background: query(
     z.void(),
@@ -44,7 +44,10 @@ export const appContract = {
       by: z.enum(['desktop', 'browser']).nullable(),
       /** True if this process runs the background work. */
       here: z.boolean(),
-      /** The host that runs Swarmdeck as a service: this computer (`here`) or the one configured in Settings. */
+      /**
+       * The host that runs Swarmdeck as a service. If `here` is true, it is this computer. Otherwise it is
+       * the host that is configured in Settings.
+       */
       alwaysOn: z
         .object({
           name: z.string(),

@@ -22,9 +22,14 @@ export const appsContract = {
   list: query(onConnection, z.array(app)),
   /** The results of the most recent repository checks. */
   commits: query(onConnection, z.array(appCommits)),
-  /** Checks an app's repository for its latest commit now. Errors: `engine.notFound` for an unknown app. */
+  /**
+   * Checks an app's repository for its latest commit now. Throws `engine.notFound` if the app does not exist.
+   */
   lookUp: command(onApp, appCommits),
-  /** The commits and refs that can be deployed. Errors: `engine.notFound` for an unknown app, `git.*`. */
+  /**
+   * Lists the commits and refs that can be deployed. Throws `engine.notFound` if the app does not exist.
+   * `git.*` errors are passed on.
+   */
   offers: query(
     onApp,
     z.object({
@@ -35,13 +40,16 @@ export const appsContract = {
   ),
   /** Newest first, optionally filtered by app. */
   builds: query(onConnection.extend({ app: z.string().optional() }), z.array(appBuild)),
-  /** Errors: `engine.notFound` if the build is no longer stored. */
+  /** Throws `engine.notFound` if the build is no longer stored. */
   buildLog: query(onConnection.extend({ build: z.number().int() }), z.array(buildLine)),
-  /** Counts the errors that the current and canary versions logged in the last minute. A count is null if the log is unreadable. */
+  /**
+   * Counts the errors that the current version (`present`) and the canary (`next`) logged in the last minute.
+   * A count is null if the log cannot be read.
+   */
   errors: query(onApp, z.object({ present: z.number().nullable(), next: z.number().nullable() })),
   /**
    * Sends one request to the app from this computer. `domain` defaults to the app's first domain.
-   * Errors: `engine.notFound` if the app or the address does not exist.
+   * Throws `engine.notFound` if the app or the address does not exist.
    */
   ask: query(onApp.extend({ domain: z.string().optional() }), siteCheck),
   /** Resolves a domain from this computer. The list is empty if there is no DNS record. */
@@ -49,7 +57,10 @@ export const appsContract = {
     onConnection.extend({ domain: domainName.min(1) }),
     z.object({ addresses: z.array(z.string()) }),
   ),
-  /** Saves credentials for the URL's Git server. Errors: `input.invalid` if the URL cannot use credentials. */
+  /**
+   * Saves credentials for the URL's Git server. Throws `input.invalid` if this kind of URL does not support
+   * credentials.
+   */
   saveLogin: command(
     z.object({
       url: z.string(),
@@ -63,11 +74,13 @@ export const appsContract = {
     clusters: 'none',
   }),
   forgetLogin: command(z.object({ server: z.string() }), z.void()),
-  /** Lists the refs that can be built. Errors: `git.*`. */
+  /**
+   * Lists the branches and tags that can be built. Throws a `git.*` error if the repository cannot be read.
+   */
   refs: query(z.object({ url: appSource.shape.url }), repositoryRefs, { role: 'operator', clusters: 'none' }),
   /**
    * Clones the repository and detects the app type. The files are kept for an hour, for use by `app.deploy`.
-   * Errors: `git.*`, `input.invalid` for the `type` field if no app is detected.
+   * Throws `input.invalid` on the `type` field if no app is detected. `git.*` errors are passed on.
    */
   look: command(
     appSource.extend(appOverrides.shape),
@@ -81,10 +94,11 @@ export const appsContract = {
     { clusters: 'none' },
   ),
   /**
-   * Builds the plan and Dockerfile from the user's overrides and the files that `apps.look` cloned. Of the overrides,
-   * only the type and port are saved with the app. A custom version, build command or start command applies to
-   * later builds only if the Dockerfile is saved too (`keepsDockerfile`).
-   * Errors: `input.invalid` if the cloned files have expired or do not match the app type in `type`.
+   * Generates the build settings and the Dockerfile from the files that `apps.look` cloned, applying the
+   * user's overrides.
+   * Only the type and port overrides are saved with the app. A custom version, build command or start command
+   * applies to later builds only if the Dockerfile is saved too (`keepsDockerfile`).
+   * Throws `input.invalid` if the cloned files have expired or do not match the app type in `type`.
    */
   plan: query(appOverrides.extend({ context: z.string() }), appPlan, { role: 'operator', clusters: 'none' }),
 }

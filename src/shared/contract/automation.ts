@@ -25,15 +25,15 @@ import { toStackResources } from '../access/stackScope.ts'
 const byId = z.object({ id: z.string().min(1) })
 const ruleAccess: Needs<typeof byId> = { needs: ({ id }, find) => find('rule', [id]) }
 
-/** Has no defaults, so omitted fields stay unchanged. */
+/** The schema's defaults are removed, so that an omitted field keeps its current value. */
 const ruleChange = automationDraft
   .pick({ name: true, on: true, when: true, actions: true })
   .extend({ overlap: automationDraft.shape.overlap.unwrap() })
   .partial()
 
 /**
- * Hides command output from callers who may not open a terminal. Each run is checked separately, because the
- * rule may have targeted a different stack when that run took place.
+ * Hides a run's command output unless the caller may open a terminal in the service that produced it. Access
+ * to the rule is not enough, because the rule may have targeted a different stack at the time of the run.
  */
 function visibleRun({ results, ...run }: AutomationRun, access: Access, connectionId: string): AutomationRun {
   if (results === undefined || !mayOpenTaskTerminal(access)) return run
@@ -49,7 +49,10 @@ const visibleRule = (rule: AutomationState, access: Access): AutomationState => 
 })
 
 export const automationContract = {
-  /** A cluster's rules, sorted by name, and their latest runs. `runsOf` limits the runs to one rule. Emits on every change. */
+  /**
+   * Emits a cluster's rules, sorted by name, and their latest runs on every change. If `runsOf` is set, only
+   * the runs of that rule are included.
+   */
   watch: stream(
     'latest',
     onConnection.extend({ runsOf: z.string().optional() }),
@@ -61,7 +64,8 @@ export const automationContract = {
     }),
     {
       show: (all, access) => {
-        // The empty ID is never used, because a cluster without rules has no runs.
+        // The fallback is never used. The ID is needed only to filter runs, and a cluster without rules has
+        // no runs.
         const connectionId = all.rules[0]?.connectionId ?? ''
         return {
           ...all,
@@ -78,13 +82,16 @@ export const automationContract = {
       },
     },
   ),
-  /** Errors: `engine.notFound` */
+  /** Throws `engine.notFound` if the rule does not exist. */
   get: query(byId, automationState, {
     needs: ({ id }, find) => ({ ...find('rule', [id]), role: 'viewer' }),
     show: visibleRule,
     stacks: scopedById('rule'),
   }),
-  /** The latest runs of the caller's rules, or of the rule `ruleId`, newest first. */
+  /**
+   * Returns the latest runs of the rules that the caller can see, newest first. Set `ruleId` to select one
+   * rule.
+   */
   runs: query(
     onConnection.extend({ ruleId: z.string().optional() }),
     z.object({ connectionId: z.string(), runs: z.array(automationRun) }),
@@ -93,7 +100,8 @@ export const automationContract = {
         connectionId,
         runs: runs.map((run) => visibleRun(run, access, connectionId)),
       }),
-      // The handler filters by stack, so that other stacks' runs do not use up the limit.
+      // The handler filters the runs by stack before it limits their number. If they were filtered here, the
+      // runs of other stacks could fill the whole list.
       stacks: { about: () => [] },
     },
   ),
@@ -102,34 +110,45 @@ export const automationContract = {
    * swarm-cronjob has no time zone.
    */
   cronjobProposals: query(onConnection.extend({ timeZone: z.string().max(100) }), cronjobProposals),
-  /** Parses cron or text such as `weekdays at 8`, and returns the next run times. Errors: `input.invalid` */
+  /**
+   * Parses a cron expression or text such as `weekdays at 8`, and returns the next run times. Throws
+   * `input.invalid` if the schedule cannot be parsed.
+   */
   readSchedule: query(
     z.object({ schedule: z.string().max(200), timeZone: z.string().max(100) }),
     schedule.extend({ next: z.array(z.iso.datetime()) }),
     { clusters: 'none', stacks: stackIndependent },
   ),
-  /** Simulates an autoscaling rule on the metrics of the last day or week. Errors: `engine.notFound` */
+  /**
+   * Simulates an autoscaling rule on the metrics of the last day or week. Throws `engine.notFound` if the
+   * service does not exist.
+   */
   previewLoad: query(
     onConnection.extend({ service: reference, when: loadTrigger, range: z.enum(['day', 'week']) }),
     loadPreview,
     { stacks: scopedByField('service') },
   ),
-  /** Turns autoscaling on or off for services with the label `swarm.autoscaler=true`. Errors: `connection.readOnly` */
+  /**
+   * Turns autoscaling on or off for services with the label `swarm.autoscaler=true`. Can throw
+   * `connection.readOnly`.
+   */
   followLabels: command(onConnection.extend({ on: z.boolean() }), z.void()),
   /**
-   * If `keepId` is set, it becomes the rule's ID, and the rule is saved even if its service or alert does not exist.
-   * Only admins may set `keepId`, because the new rule takes over all backups that were made under that rule ID.
-   * Errors:
-   * - `input.invalid` if an action cannot run automatically, or if the service or alert does not exist.
-   * - `engine.conflict` if the ID is taken.
-   * - `connection.readOnly`
+   * Creates a rule. If `keepId` is set, it becomes the rule's ID, and the rule is saved even if its service
+   * or alert does not exist. Only admins may set `keepId`, because the new rule takes over all backups that
+   * were made under that ID.
+   * Throws `input.invalid` if an action cannot run automatically, or if the service or alert does not exist.
+   * Throws `engine.conflict` if the ID is taken. Can also throw `connection.readOnly`.
    */
   add: command(automationDraft.extend({ keepId: z.uuid().optional() }), automationRule, {
     needs: ({ keepId, actions }) =>
       keepId === undefined ? getRequiredAccess(actions) : { role: 'admin', clusters: 'all' },
     stacks: { about: ruleResources },
   }),
-  /** The caller becomes the rule's owner. The handler also checks that the caller may run the edited rule. Errors: same as `add`. */
+  /**
+   * Edits a rule and makes the caller its owner. The handler also checks that the caller may run the edited
+   * rule. Throws the same errors as `add`.
+   */
   change: command(byId.extend({ to: ruleChange }), z.void(), {
     needs: ({ id, to }, find) => {
       const current = find('rule', [id])
@@ -144,9 +163,12 @@ export const automationContract = {
           : toStackResources('rule', id),
     },
   }),
-  /** Errors: `engine.notFound` */
+  /** Throws `engine.notFound` if the rule does not exist. */
   remove: command(byId, z.void(), { ...ruleAccess, stacks: scopedById('rule') }),
-  /** Starts a run and returns it when it has finished, or after `waitSeconds`. Errors: `engine.conflict` if the rule is running */
+  /**
+   * Runs a rule now. Returns the run when it finishes or after `waitSeconds`, whichever comes first. Throws
+   * `engine.conflict` if the rule is already running.
+   */
   run: command(byId.extend({ waitSeconds: z.number().min(0).max(3600).optional() }), automationRun, {
     ...ruleAccess,
     stacks: scopedById('rule'),

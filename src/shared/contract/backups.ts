@@ -9,7 +9,10 @@ import { consequence } from '../model/operation.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream } from './define.ts'
 
-/** Managing destinations requires an admin, because all clusters share them and they can point to any local folder. */
+/**
+ * Only admins may manage backup destinations. All clusters share the destinations, and a destination can
+ * point to any local folder.
+ */
 const admin = { role: 'admin', clusters: 'all' } as const
 
 export const backupsContract = {
@@ -24,8 +27,9 @@ export const backupsContract = {
    */
   newest: query(onConnection, z.array(newestBackup)),
   /**
-   * The cluster definitions of all swarms, newest first. Cluster-scoped tokens see only this swarm's definitions.
-   * An unavailable destination is skipped, unless the caller requested it in `destination`.
+   * Lists the saved cluster definitions of all swarms, newest first. A token that is limited to specific
+   * clusters sees only this swarm's definitions. An unavailable destination is skipped, unless the caller
+   * named it in `destination`.
    */
   definitions: query(
     onConnection.extend({ destination: destinationName.optional() }),
@@ -41,21 +45,23 @@ export const backupsContract = {
     consequence,
   ),
   /**
-   * Confirms that a drop in data size is expected. This resolves the alert and allows the retention policy to delete
-   * the last backup from before the drop.
-   * Errors: `backup.notFound`, `connection.readOnly`, destination errors.
+   * Confirms that a drop in backup size is expected. This resolves the alert about the drop, and lets the
+   * retention policy delete the last backup from before the drop.
+   * Can throw `backup.notFound` or `connection.readOnly`. Errors from the destination are passed on.
    */
   acceptSize: command(onConnection.extend({ dataId: z.string().min(1).max(2000) }), z.void()),
   /**
-   * All clusters share the destinations, except that the demo has its own. For viewers and cluster-scoped
-   * tokens, addresses and credentials are replaced with `hidden`.
+   * Lists the backup destinations. All real clusters share one list, and the demo cluster has a separate
+   * list. For viewers and cluster-scoped tokens, addresses and credentials are replaced with `hidden`.
    */
   destinations: query(onConnection.partial().optional(), z.array(destinationState), { clusters: 'none' }),
   /**
-   * Tests the destination by writing, reading and deleting a small file, then saves it. Omitted secrets are kept.
-   * Errors: `input.invalid` (also if the passphrase decrypts no existing backup), `object.name`, `ssh.*`.
+   * Saves a destination after testing it by writing, reading and deleting a small file. Omitted secrets keep
+   * their saved values.
+   * Throws `input.invalid` if a setting is wrong or the passphrase cannot decrypt any existing backup. Throws
+   * `object.name` if the name is taken. `ssh.*` errors are passed on.
    */
   saveDestination: command(destinationDraft.extend({ isNew: z.boolean() }), backupDestination, admin),
-  /** Does not delete the backups. Errors: `object.inUse` if a rule uses the destination. */
+  /** The backups at the destination are not deleted. Throws `object.inUse` if a rule uses the destination. */
   removeDestination: command(z.object({ name: destinationName }), z.void(), admin),
 }

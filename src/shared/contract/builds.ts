@@ -34,9 +34,13 @@ export type HeldContext = z.infer<typeof heldContext>
 
 export const buildsContract = {
   /**
-   * `dockerfile` supplies a Dockerfile from elsewhere, such as a Compose file, and replaces any file at its path.
-   * `dockerfilePath` selects the Dockerfile to build. If `<dockerfilePath>.dockerignore` exists, it overrides `.dockerignore`.
-   * Errors: `input.invalid` if the origin is not a folder, is empty or is too large; `git.*`.
+   * Prepares a build context for `image.build`.
+   * `dockerfile` adds a Dockerfile from another source, such as a Compose file. It replaces any file at the
+   * same path.
+   * `dockerfilePath` selects the Dockerfile to build. If `<dockerfilePath>.dockerignore` exists, that file
+   * overrides `.dockerignore`.
+   * Throws `input.invalid` if the origin is not a folder, is empty or is too large. `git.*` errors are passed
+   * on.
    */
   hold: command(
     z.object({

@@ -20,7 +20,7 @@ export const clusterContract = {
   /** Streams nodes, services, tasks and networks until it is canceled. Connects first if necessary. */
   watch: stream('coalesced', onConnection, clusterChange, { stacks: scopedByHandler }),
   networks: query(onConnection, z.array(network), { stacks: scopedByHandler }),
-  /** Recorded events plus those still in Docker's event history, oldest first. */
+  /** Returns the events that Swarmdeck recorded and the events still in Docker's history, oldest first. */
   events: query(
     onConnection.extend({
       name: nameFilter,
@@ -30,7 +30,10 @@ export const clusterContract = {
     z.array(swarmEvent),
     { stacks: scopedByHandler },
   ),
-  /** Emits past events, then live ones. Repeated task exits update one event, which is emitted again with the same ID. */
+  /**
+   * Emits past events, then new events as they occur. Repeated task exits are combined into one event, which
+   * is emitted again with the same ID after each exit.
+   */
   watchEvents: stream(
     'lossless',
     onConnection.extend({ name: nameFilter, limit: z.number().int().min(0).max(1000).default(300) }),

@@ -9,9 +9,9 @@ const onConfig = onConnection.extend({ config: z.string().min(1) })
 
 export const configsContract = {
   list: query(onConnection, z.array(swarmObject), { stacks: filterObjects }),
-  /** By id or name. Errors: `engine.notFound`. */
+  /** Finds a config by ID or name. Throws `engine.notFound` if it does not exist. */
   get: query(onConfig, swarmObject, { stacks: { ...scopedByField('config'), show: filterObjectUsers } }),
-  /** Emits the full list whenever a config, or a service that may use one, changes. */
+  /** Emits the full list after every change to a config or to a service that may use a config. */
   watch: stream('latest', onConnection, z.array(swarmObject), { stacks: filterObjects }),
   read: query(onConfig, z.object({ name: z.string(), base64: z.string() }), {
     stacks: scopedByField('config'),

@@ -18,7 +18,9 @@ import { scopedByHandler, stackIndependent } from './stackRules.ts'
 
 const byId = z.object({ id: z.string().min(1) })
 const connectionAccess: Needs<typeof byId> = { needs: ({ id }) => ({ clusters: [id] }) }
-/** Required by methods that connect to servers with the OS user's SSH keys, or that list those servers or keys. */
+/**
+ * Only admins may call methods that use the OS user's SSH keys, or that list that user's keys or SSH hosts.
+ */
 const admin = { role: 'admin', clusters: 'all' } as const
 
 /** Every connection is read-only for a viewer. */
@@ -58,8 +60,8 @@ export const connectionsContract = {
   connectAll: command(z.void(), z.void(), { clusters: 'none', stacks: stackIndependent }),
   disconnect: command(byId, z.void(), connectionAccess),
   /**
-   * Connects with the given secret after an `ssh.secretNeeded` or `ssh.passphraseNeeded` error. For `hop`, see
-   * `setup.provideSecret`.
+   * Connects with the given secret after an `ssh.secretNeeded` or `ssh.passphraseNeeded` error. `hop` is 0
+   * for the server itself, 1 and up for its jump hosts, and -1 for its sudo password.
    */
   provideSecret: command(
     byId
@@ -71,14 +73,17 @@ export const connectionsContract = {
     z.void(),
     connectionAccess,
   ),
-  /** Responds to the prompts of a connection in the `asking` state. Null cancels. */
+  /**
+   * Responds to the SSH login prompts of a connection in the `asking` state. Pass `answers: null` to cancel.
+   */
   answer: command(
     byId.extend({ askId: z.string(), answers: z.array(z.string()).nullable() }),
     z.void(),
     connectionAccess,
   ),
   /**
-   * Saves a host key reported by `ssh.hostKeyUnknown`. `remember` selects Swarmdeck's or the user's known_hosts file.
+   * Saves a host key that an `ssh.hostKeyUnknown` error reported. `remember` selects the known_hosts file:
+   * `app` for Swarmdeck's file, or `user` for the OS user's file.
    * Fails if known_hosts has a different key for the host, or lists this key as revoked.
    */
   trustHostKey: command(

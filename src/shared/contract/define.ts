@@ -12,7 +12,10 @@ export interface Needs<I extends Schema = Schema> {
 interface StackInputRule<I extends Schema> {
   /** Returns the objects that must belong to the token's stacks. */
   about(input: z.output<I>): StackResources
-  /** If true, the call is checked like a command: it is rejected if other stacks also use the object. */
+  /**
+   * If true, the call needs permission to change the objects, even though it only reads them. It is then
+   * rejected if a stack outside the token's scope also uses one of the objects.
+   */
   readonly toChange?: boolean
 }
 interface StackOutputRule<I extends Schema, O extends Schema> {
@@ -76,7 +79,10 @@ export const stream = <I extends Schema, O extends Schema>(
   rules: Rules<NoInfer<I>, NoInfer<O>> = {},
 ): Stream<I, O> => ({ kind: 'stream', delivery, input, output, rules })
 
-/** What a caller passes in (defaults may be left out), and what a handler receives (defaults filled in). */
+/**
+ * A caller passes `InputOf` and may omit fields that have defaults. A handler receives `ParsedInputOf`, with
+ * the defaults filled in.
+ */
 export type InputOf<M extends Method> = z.input<M['input']>
 export type ParsedInputOf<M extends Method> = z.output<M['input']>
 export type OutputOf<M extends Method> = z.output<M['output']>

@@ -7,9 +7,12 @@ const desktopEvent = z.discriminatedUnion('kind', [
     kind: z.literal('menu'),
     command: z.enum(['settings', 'addCluster', 'setUpSwarm', 'palette', 'back', 'forward']),
   }),
-  /** The user clicked a cluster's notification or tray entry. `connectionId` is always a connection saved on this computer. */
+  /**
+   * The user clicked a cluster's notification or tray entry. `connectionId` always refers to a connection
+   * that is saved on this computer.
+   */
   z.object({ kind: z.literal('showCluster'), connectionId: z.string() }),
-  /** Not sent if the user cancels the download. */
+  /** A download has finished or failed. No event is sent if the user cancels the download. */
   z.object({
     kind: z.literal('download'),
     id: z.string(),
@@ -55,7 +58,7 @@ export const desktopContract = {
     ),
     /** Shows a saved download in the file manager. */
     showDownload: command(z.object({ id: z.string() }), z.void()),
-    /** Shows the result in a native dialog, as the menu item does. */
+    /** Checks for a new Swarmdeck release and shows the result in a native dialog. */
     checkForUpdates: command(z.void(), z.void()),
     openLog: command(z.void(), z.void()),
     copyDiagnostics: command(z.void(), z.void()),

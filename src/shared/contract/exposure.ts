@@ -6,7 +6,10 @@ import { command, query } from './define.ts'
 const onFinding = onConnection.extend({ finding: z.string().min(1).max(200) })
 
 export const exposureContract = {
-  /** Does not wait for the nodes. Connected nodes without a recent result are checked in the background. */
+  /**
+   * Returns the latest results immediately. Connected nodes that have no recent result are checked in the
+   * background.
+   */
   review: query(onConnection, exposureReview),
   /** Connects to every node, checks it again and waits for the results. */
   check: command(onConnection, exposureReview),

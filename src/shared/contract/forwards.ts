@@ -23,8 +23,8 @@ export const forwardsContract = {
   ports: query(onTask, z.array(z.number().int()), { stacks: scopedByField('task') }),
   /**
    * `localPort` defaults to the container's port number if that is free, and otherwise to any free port.
-   * Errors: `connection.readOnly`, `engine.notFound`, `host.noShell` if the node is not connected over SSH,
-   * `input.invalid` if the local port is in use.
+   * Throws `host.noShell` if the node is not connected over SSH, and `input.invalid` if the local port is in
+   * use. Can also throw `connection.readOnly` or `engine.notFound`.
    */
   open: command(onTask.extend({ port, localPort: port.optional() }), portForward, {
     stacks: scopedByField('task'),

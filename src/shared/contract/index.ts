@@ -1,4 +1,5 @@
-// Every method of the app, declared once. Client types, handler types, run-time validation and REST derive from it.
+// Declares every API method of Swarmdeck. The client types, handler types, runtime validation and REST API
+// are derived from these declarations.
 import type { Access } from '../access/access.ts'
 import { actionsContract } from './actions.ts'
 import { alertsContract } from './alerts.ts'
@@ -92,7 +93,7 @@ export type Client<C extends Contract = AppContract> = {
   }
 }
 
-/** The caller's identity. The host determines it and never takes it from the input. */
+/** The caller's identity. The backend determines it, and never takes it from the method's input. */
 export interface Caller {
   readonly via: 'desktop' | 'browser' | 'rest'
   readonly user: string

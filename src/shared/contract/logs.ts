@@ -6,7 +6,7 @@ import { stream } from './define.ts'
 import { toStackResources, type StackResources } from '../access/stackScope.ts'
 
 const logTarget = z.discriminatedUnion('kind', [
-  /** A node's logs are those of all service tasks on it. */
+  /** For a node, the logs of all service tasks on that node are included. */
   z.object({ kind: z.enum(['service', 'task', 'stack', 'node']), id: z.string().min(1) }),
   z.object({ kind: z.literal('services'), ids: z.array(z.string().min(1)).min(1).max(40) }),
 ])

@@ -5,9 +5,9 @@ import { onConnection } from './cluster.ts'
 import { command, query } from './define.ts'
 
 export const nodeUpdatesContract = {
-  /** Reads the package lists that the nodes already have. Results are cached. */
+  /** Lists pending updates without downloading new package lists on the nodes. Results are cached. */
   list: query(onConnection, z.array(nodeUpdates)),
   get: query(onConnection.extend({ node: z.string().min(1).max(256) }), nodeUpdates),
-  /** Downloads new package lists as root. Errors: `connection.readOnly`. */
+  /** Downloads new package lists on the nodes, as root. Can throw `connection.readOnly`. */
   check: command(onConnection, z.array(nodeUpdates), { role: 'admin' }),
 }

@@ -11,7 +11,10 @@ import { command, query, stream } from './define.ts'
 import { stackIndependent } from './stackRules.ts'
 
 const node = onConnection.extend({ node: z.string().min(1) })
-/** Required by methods that use the OS user's SSH keys, because those keys also work outside this cluster. */
+/**
+ * Only admins may call methods that use the OS user's SSH keys, because those keys also work outside this
+ * cluster.
+ */
 const admin = { role: 'admin', clusters: 'all' } as const
 
 export const nodesContract = {
@@ -23,9 +26,15 @@ export const nodesContract = {
   tasks: query(node, z.array(task)),
   /** Simulates a failure of the node, based on the live state. */
   failure: query(node, nodeFailure),
-  /** Host details, read directly from the node. Errors: connection errors, `nodeLink.*`. */
+  /**
+   * Reads host details directly from the node. Throws a connection error or a `nodeLink.*` error if the node
+   * is unreachable.
+   */
   machine: query(node, nodeMachine),
-  /** Docker's disk usage. Volumes are measured file by file, which can take minutes. Errors: see `machine`. */
+  /**
+   * Returns Docker's disk usage. Volumes are measured file by file, which can take minutes. Throws the same
+   * errors as `nodes.machine`.
+   */
   disk: query(node, nodeDisk),
   /** The result of the last connectivity test between nodes. Does not run a new test. */
   network: query(onConnection, networkState),
@@ -37,24 +46,26 @@ export const nodesContract = {
   /** Emits the state of all node connections on every change. Does not test the connections. */
   watchLinks: stream('latest', onConnection, z.array(nodeLink)),
   /**
-   * Tries every route to the node (or to all nodes) and saves the one that works. Set `ask` if a user is present
-   * to respond to login prompts (the `asking` state). Otherwise a prompt fails the login.
+   * Tries each connection method for a node and saves the method that works. If `node` is omitted, all nodes
+   * are tested. Set `ask` if a user is present to respond to SSH login prompts. Otherwise the login fails at
+   * the first prompt.
    */
   testLink: command(
     onConnection.extend({ node: z.string().min(1).optional(), ask: z.boolean().optional() }),
     z.array(nodeLink),
   ),
-  /** Responds to the prompts of a connection in the `asking` state. Null cancels. */
+  /** Responds to the SSH login prompts of a node in the `asking` state. Pass `answers: null` to cancel. */
   answerLink: command(node.extend({ askId: z.string(), answers: z.array(z.string()).nullable() }), z.void()),
   /** Sets a custom endpoint for the node. It is saved only if a test confirms that it reaches this node. */
   setLink: command(node.extend({ endpoint }), nodeLink, admin),
   /**
-   * Sets the node's SSH credentials. Tries a direct connection first, and then uses the connected manager as a
-   * jump host.
-   * The route is saved only if it reaches this node. If the secret is omitted, the saved secret for the account
-   * is used.
+   * Sets the node's SSH credentials. Tries a direct connection first, and then uses the connected manager as
+   * a jump host. The settings are saved only if the connection reaches this node. If the password or
+   * passphrase is omitted, the saved one for the account is used.
    */
   setLogin: command(node.extend({ login: sshHop }), nodeLink, admin),
-  /** Removes the node's custom route, so the default routes are tried again. */
+  /**
+   * Removes the node's custom connection settings, so that the default connection methods are tried again.
+   */
   clearLink: command(node, nodeLink, admin),
 }

@@ -1,4 +1,4 @@
-// The users and scripts that can access the browser host. Each has its own token.
+// The users and scripts that can access Swarmdeck's web server. Each has its own token.
 import { z } from 'zod'
 import { ownedRule, person, personDraft } from '../model/person.ts'
 import { command, query } from './define.ts'
@@ -12,11 +12,16 @@ export const peopleContract = {
       role === 'admin' && clusters === null ? all : all.filter(({ isYou }) => isYou),
     stacks: stackIndependent,
   }),
-  /** The token is returned only once, in this response. Errors: `object.name`, `input.invalid` */
+  /**
+   * Creates a token, which is returned only once, in this response. Throws `object.name` if the name is
+   * taken, and `input.invalid` if a field is invalid.
+   */
   add: command(personDraft, z.object({ person, token: z.string() }), { role: 'admin' }),
   /**
-   * Revokes a token by ID or name, ends its sessions and disables the rules it owns. Returns the disabled rules.
-   * Errors: `engine.notFound` for an unknown token, `input.invalid` for the caller's own token
+   * Revokes a token by ID or name, ends its sessions and disables its automation rules. Returns the disabled
+   * rules.
+   * Throws `engine.notFound` if the token does not exist, and `input.invalid` if it is the caller's own
+   * token.
    */
   revoke: command(z.object({ person: z.string().min(1) }), z.object({ disabledRules: z.array(ownedRule) }), {
     role: 'admin',

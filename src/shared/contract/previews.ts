@@ -8,7 +8,10 @@ import { command, query } from './define.ts'
 const onApp = onConnection.extend({ app: z.string() })
 
 export const previewsContract = {
-  /** The branches and pull requests that can be previewed. Errors: `engine.notFound`, `git.*`. */
+  /**
+   * Lists the branches and pull requests that can be previewed. Can throw `engine.notFound` or a `git.*`
+   * error.
+   */
   offers: query(
     onApp,
     z.object({
@@ -22,12 +25,15 @@ export const previewsContract = {
   ),
   /** The result of the last check of the app's repository. */
   report: query(onApp, previewReport),
-  /** The resources that a preview currently shares with its app. Errors: `engine.notFound`. */
+  /** Lists the resources that a preview currently shares with its app. Can throw `engine.notFound`. */
   shares: query(onApp, previewShares),
 }
 
 export const webhooksContract = {
-  /** If `repository` is set, the response leaves out deliveries that were accepted for other repositories. */
+  /**
+   * Returns the webhook's state and recent deliveries. If `repository` is set, accepted deliveries for other
+   * repositories are left out.
+   */
   get: query(onConnection.extend({ repository: z.string().optional() }), webhook),
   /** Null if the webhook is turned off. */
   secret: query(onConnection, z.object({ secret: z.string().nullable() }), { role: 'operator' }),

@@ -7,7 +7,7 @@ import { query } from './define.ts'
 export const rebuildProposal = z.object({
   nodes: z.array(
     z.object({
-      /** The key of the old node in the action's `nodes`. */
+      /** Identifies the old node. Use it as a key in the `nodes` field of the `cluster.rebuild` action. */
       key: z.string(),
       hostname: z.string(),
       role: z.enum(['manager', 'worker']),
@@ -25,7 +25,10 @@ export const rebuildProposal = z.object({
 export type RebuildProposal = z.infer<typeof rebuildProposal>
 
 export const rebuildContract = {
-  /** Errors: `input.invalid`, `engine.notFound`, `backup.*`. */
+  /**
+   * Suggests a replacement for each old node, and lists the secrets that the user must enter. Can throw
+   * `input.invalid`, `engine.notFound` or a `backup.*` error.
+   */
   propose: query(onConnection.extend({ scope: rebuildScope }), rebuildProposal, {
     role: 'admin',
     clusters: 'all',

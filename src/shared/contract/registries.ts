@@ -10,7 +10,7 @@ export const registriesContract = {
   /**
    * Verifies the credentials through the cluster's Docker Engine (POST /auth) and stores them encrypted. The
    * cluster pulls the images, so the check must use its proxies, CAs and network access.
-   * Errors: `registry.refused`, `registry.unreachable`, connection errors.
+   * Can throw `registry.refused`, `registry.unreachable` or a connection error.
    */
   logIn: command(
     z.object({
@@ -22,11 +22,14 @@ export const registriesContract = {
     registryLogin,
     { clusters: 'all' },
   ),
-  /** Verifies a registry's current credentials through the cluster. Errors: same as `logIn`. */
+  /** Verifies a registry's current credentials through the cluster. Throws the same errors as `logIn`. */
   test: command(
     z.object({ connectionId: z.string().min(1), server: registryServer }),
     z.object({ detail: z.string() }),
   ),
-  /** Deletes credentials saved in Swarmdeck. Errors: `engine.notFound`. */
+  /**
+   * Deletes credentials that are saved in Swarmdeck. Throws `engine.notFound` if there are none for this
+   * server.
+   */
   logOut: command(z.object({ server: registryServer }), z.void()),
 }

@@ -7,10 +7,10 @@ import { scopedByField, filterObjects, filterObjectUsers } from './stackRules.ts
 
 export const secretsContract = {
   list: query(onConnection, z.array(swarmObject), { stacks: filterObjects }),
-  /** By id or name. Errors: `engine.notFound`. */
+  /** Finds a secret by ID or name. Throws `engine.notFound` if it does not exist. */
   get: query(onConnection.extend({ secret: z.string().min(1) }), swarmObject, {
     stacks: { ...scopedByField('secret'), show: filterObjectUsers },
   }),
-  /** Emits the full list whenever a secret, or a service that may use one, changes. */
+  /** Emits the full list after every change to a secret or to a service that may use a secret. */
   watch: stream('latest', onConnection, z.array(swarmObject), { stacks: filterObjects }),
 }

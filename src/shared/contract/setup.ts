@@ -10,7 +10,7 @@ const byId = z.object({ id: z.string().min(1) })
 /** Setup requires an admin, because it can connect to any server with the OS user's SSH keys. */
 const admin = { role: 'admin', clusters: 'all' } as const
 
-/** Has no defaults, so omitted fields stay unchanged. */
+/** The schema's defaults are removed, so that an omitted field keeps its current value. */
 const changedChoices = setupChoices
   .extend({
     verifyImage: setupChoices.shape.verifyImage.unwrap(),
@@ -55,9 +55,10 @@ export const setupContract = {
     admin,
   ),
   /**
-   * Applies fixes, creates or joins the swarm, and verifies it. Running it again resumes where it stopped. Use
-   * the returned operation to track or cancel it. `without` lists servers to abandon and remove from the swarm,
-   * such as failed ones. Errors: `setup.notReady`.
+   * Applies the selected fixes, creates or joins the swarm, and verifies the swarm. Calling it again resumes
+   * an interrupted setup. Use the returned operation to track or cancel the setup.
+   * `without` lists servers to remove from the setup and the swarm, for example because they failed.
+   * Throws `setup.notReady` if the setup cannot run yet.
    */
   run: command(byId.extend({ without: z.array(z.string()).optional() }), operation, admin),
   /** Removes the setup's servers from the swarm. If the setup created the swarm, this dissolves it. */

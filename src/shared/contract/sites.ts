@@ -5,7 +5,7 @@ import { command, query } from './define.ts'
 import { filterByStack } from './stackRules.ts'
 
 export const sitesContract = {
-  /** The latest result for each address. Does not wait for a check. */
+  /** Returns the latest check result for each website, without waiting for a new check. */
   list: query(onConnection, z.array(monitoredSite), { stacks: filterByStack }),
   settings: query(onConnection, siteSettings),
   configure: command(onConnection.extend(siteSettings.shape), siteSettings, { role: 'admin' }),

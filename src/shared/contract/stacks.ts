@@ -38,7 +38,10 @@ export type StackSummary = z.infer<typeof stackSummary>
 
 const onStack = onConnection.extend({ stack: z.string().min(1) })
 
-/** A source can reuse the variables of an earlier revision, which requires access to that revision. */
+/**
+ * Stack files can inherit the variables of an earlier revision. The caller then needs access to that
+ * revision.
+ */
 const variablesIn = ({ source: { variablesOf } }: { readonly source: StackSource }) =>
   variablesOf === undefined ? [] : toStackResources('revision', variablesOf)
 
@@ -70,14 +73,16 @@ export const stacksContract = {
     }),
     { clusters: 'none', stacks: { about: variablesIn } },
   ),
-  /** Returns the files without these published ports. Saves nothing. */
+  /** Returns a copy of the stack files with the given published ports removed. Nothing is saved. */
   unpublishPorts: query(z.object({ source: stackSource, ports: servicePorts }), stackSource, {
     clusters: 'none',
     stacks: stackIndependent,
   }),
   /**
-   * Compares the files with the live stack without changing anything. The main process keeps the plan for an
-   * hour, for use by `stack.deploy`. Errors: `compose.invalid` (details.problems), Docker errors.
+   * Compares the files with the running stack without changing anything. The main process keeps the plan for
+   * an hour, for use by `stack.deploy`.
+   * Throws `compose.invalid` if the files have errors, which are listed in `details.problems`. Docker errors
+   * are passed on.
    */
   plan: query(
     onConnection.extend({
@@ -85,7 +90,10 @@ export const stacksContract = {
       source: stackSource,
       prune: z.boolean().default(false),
       resolveImage: resolveImage.default('always'),
-      /** Gives a config or secret whose content changed a versioned name, instead of reporting a conflict. */
+      /**
+       * If true, a config or secret with changed content gets a new versioned name. Otherwise the plan
+       * reports a conflict.
+       */
       versionObjects: z.boolean().optional(),
       /** Sends registry credentials to unchanged services too, unless the registry rejects them. */
       renewCredentials: z.boolean().optional(),
@@ -97,9 +105,11 @@ export const stacksContract = {
     },
   ),
   /**
-   * Plans a redeploy of a revision with its variables, which are never sent to the UI. `resolveImage` defaults to
-   * the revision's setting. If `prune` is omitted, services that later revisions added are removed.
-   * Errors: `stack.revisionNotFound`, `compose.invalid` if the variables are lost, Docker errors.
+   * Plans a redeploy of a revision, using the variables that were saved with it. Their values are never sent
+   * to the UI. `resolveImage` defaults to the revision's setting. If `prune` is omitted, services that later
+   * revisions added are removed.
+   * Throws `stack.revisionNotFound` if the revision is no longer stored, and `compose.invalid` if its saved
+   * variables are lost. Docker errors are passed on.
    */
   planRevision: query(
     onStack.extend({
@@ -127,15 +137,15 @@ export const stacksContract = {
     { stacks: scopedByField('stack') },
   ),
   /**
-   * Renders the running stack and the stack that these files define in the same format, so that they can be
-   * diffed.
+   * Renders the running stack (`live`) and the given stack files (`files`) in the same format, so that the
+   * two can be diffed.
    */
   written: query(onStack.extend({ source: stackSource }), z.object({ live: z.string(), files: z.string() }), {
     stacks: { about: (input) => [...toStackResources('stack', input.stack), ...variablesIn(input)] },
   }),
   /**
-   * The commits in the stack's repository since the last deployed one, newest first. Null if the files did not
-   * come from a repository. Errors: `git.*`.
+   * Lists the commits in the stack's repository since the last deployed commit, newest first. Returns null if
+   * the stack was not deployed from a repository. `git.*` errors are passed on.
    */
   newCommits: query(
     onStack,
@@ -152,10 +162,12 @@ export const stacksContract = {
     stacks: scopedByField('stack'),
   }),
   /**
-   * The files from the latest commit or template version, with local edits reapplied. Secrets and configs whose
-   * content changed get a new name. With `from`, the files come from a different repository, branch or path,
-   * which the stack tracks once they are deployed.
-   * Errors: `git.*`, `input.invalid`, `compose.invalid` if the variables of a template's stack are lost.
+   * Returns the stack files from the latest commit or template version, with local edits reapplied. Secrets
+   * and configs with changed content get a new name.
+   * Set `from` to read a different repository, branch or path. The stack tracks that location once the files
+   * are deployed.
+   * Throws `compose.invalid` if the stack came from a template and its saved variables are lost. Can also
+   * throw `input.invalid` or a `git.*` error.
    */
   newestFiles: command(onStack.extend({ from: gitLocation.optional() }), z.object({ source: stackSource }), {
     stacks: scopedByField('stack'),
@@ -192,7 +204,10 @@ export const stacksContract = {
   ),
   /** Reads Compose files and the files they reference from a path on the computer that runs Swarmdeck. */
   readFolder: query(z.object({ path: z.string().trim().min(1) }), stackSource, { role: 'admin' }),
-  /** Like `readFolder`, but from a temporary clone made with the local git. Errors: `git.*`. */
+  /**
+   * Like `readFolder`, but reads from a temporary clone made with the local Git. `git.*` errors are passed
+   * on.
+   */
   readGit: command(
     z.object({
       url: z.string().trim().min(1, 'Enter the repository URL.'),

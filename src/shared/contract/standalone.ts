@@ -34,7 +34,10 @@ export const composeProject = z.object({
 export type ComposeProject = z.infer<typeof composeProject>
 
 export const standaloneContract = {
-  /** The Compose command and version on the host. Errors: `standalone.noCompose`, `host.noShell`. */
+  /**
+   * Returns the Compose command and version on the host. Throws `standalone.noCompose` if Compose is not
+   * installed, and `host.noShell` if the connection cannot run commands.
+   */
   compose: query(onConnection, z.object({ command: z.string(), version: z.string() })),
   /** Derived from the labels that Compose sets on containers. Sorted by name. */
   projects: query(onConnection, z.array(composeProject)),
@@ -50,8 +53,8 @@ export const standaloneContract = {
     { needs: ({ folder }) => (folder === undefined ? { clusters: 'none' } : { role: 'admin' }) },
   ),
   /**
-   * Lists the undefined variables in the files that were uploaded with `hold`. A variable can be defined in the
-   * files or on the host.
+   * Lists the variables that the Compose files use but that have no value, either in the files or on the
+   * host. `held` is the ID that `standalone.hold` returned.
    */
   unset: query(onConnection.extend({ project: stackName, held: z.string().min(1) }), z.array(z.string())),
 }

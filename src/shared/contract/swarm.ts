@@ -16,7 +16,10 @@ import { command, query, stream } from './define.ts'
 export const swarmContract = {
   /** Whether the connected engine is outside a swarm, locked, a worker or a manager. Works without a quorum. */
   standing: query(onConnection, connectionTest.pick({ nodeName: true, swarm: true, swarmId: true })),
-  /** Addresses at which other nodes may reach this host, most likely first. Empty without shell access. */
+  /**
+   * Lists the addresses at which other nodes may reach this host, most likely first. The list is empty if
+   * Swarmdeck has no shell access to the host.
+   */
   addresses: query(onConnection, z.array(z.string())),
   details: query(onConnection, swarmDetails),
   /** The unmasked token. Request it only to display or copy it. */

@@ -27,7 +27,10 @@ const uploadAccess = { clusters: 'none' } as const
 export const UPLOAD_CHUNK_BYTES = 768 * 1024
 
 export const tasksContract = {
-  /** The raw Docker object for the task or for its container. Errors: `engine.notFound`. */
+  /**
+   * Returns the raw Docker object for the task or its container. Throws `engine.notFound` if it does not
+   * exist.
+   */
   inspect: query(onTask.extend({ of: z.enum(['task', 'container']).default('task') }), z.unknown(), {
     stacks: scopedByField('task'),
   }),
@@ -35,13 +38,18 @@ export const tasksContract = {
   addresses: query(onTask, z.array(z.object({ network: z.string(), address: z.string() })), {
     stacks: scopedByField('task'),
   }),
-  /** Errors: `engine.notFound` for an unknown task, `engine.conflict` if the task is not running. */
+  /** Throws `engine.notFound` if the task does not exist, and `engine.conflict` if it is not running. */
   processes: query(onTask, z.array(containerProcess), { stacks: scopedByField('task') }),
-  /** Errors: `engine.notFound` for an unknown task or path, `engine.invalid` if the path is not a folder. */
+  /**
+   * Throws `engine.notFound` if the task or path does not exist, and `engine.invalid` if the path is not a
+   * folder.
+   */
   files: query(onTask.extend({ path }), containerFolder, { role: 'operator', stacks: scopedByField('task') }),
   /**
-   * Streams a file, or a folder as a tar archive: first its name and size, then base64 chunks.
-   * Errors: `engine.notFound` for an unknown task or path, `input.invalid` if the download is too large.
+   * Streams a file, or a folder as a tar archive. The first item has the name and size, and the remaining
+   * items are base64 chunks.
+   * Throws `engine.notFound` if the task or path does not exist, and `input.invalid` if the download is too
+   * large.
    */
   download: stream(
     'lossless',
@@ -54,9 +62,11 @@ export const tasksContract = {
     { role: 'operator', stacks: scopedByField('task') },
   ),
   /**
-   * Starts an upload into a folder, creating subfolders as needed. Send the contents with the `tasks.uploadPiece`
-   * method, one file after another. If some names already exist and `replace` is false, no upload starts.
-   * Errors: `connection.readOnly`, `engine.*`, `input.invalid` if the upload is too large.
+   * Starts an upload into a folder, creating subfolders as needed. Send the contents with
+   * `tasks.uploadPiece`, one file after another. If a name already exists and `replace` is false, the upload
+   * does not start.
+   * Throws `input.invalid` if the upload is too large. Can also throw `connection.readOnly` or an `engine.*`
+   * error.
    */
   upload: command(
     onTask.extend({

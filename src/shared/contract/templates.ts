@@ -11,15 +11,20 @@ export const templatesContract = {
     clusters: 'none',
     stacks: stackIndependent,
   }),
-  /** Clones a catalog, even if it was added before. Errors: `git.*`, `input.invalid` if it has no templates. */
+  /**
+   * Clones a catalog, even if it was added before. Throws `input.invalid` if the catalog has no templates.
+   * `git.*` errors are passed on.
+   */
   addCatalogue: command(catalogSource, catalog, { role: 'admin' }),
-  /** Checks for a newer commit. Errors: same as `addCatalogue`. */
+  /** Checks the catalog's repository for a newer commit. Throws the same errors as `addCatalogue`. */
   refreshCatalogue: command(catalogSource.pick({ url: true }), z.void(), { role: 'admin' }),
   /** Stacks created from the catalog's templates are not affected. */
   removeCatalogue: command(catalogSource.pick({ url: true }), z.void(), { role: 'admin' }),
   /**
-   * Renders the files for a new stack from these answers and generated passwords. Changes nothing.
-   * Errors: `engine.notFound` for an unknown template, `input.invalid` on a field, `git.*`.
+   * Renders the files for a new stack from a template, using the user's answers and generated passwords.
+   * Nothing is deployed.
+   * Throws `engine.notFound` if the template does not exist, and `input.invalid` if a field is invalid.
+   * `git.*` errors are passed on.
    */
   files: query(
     onConnection.extend({

@@ -1,4 +1,5 @@
-// Terminals in tasks and on nodes. The backend owns each terminal and its scrollback, so it outlives the page.
+// Terminals in tasks and on nodes. The backend holds each terminal and its scrollback, so a terminal survives
+// a page reload.
 import { z } from 'zod'
 import { mayAct, canSeeCluster, type Access, type Role } from '../access/access.ts'
 import {
@@ -48,7 +49,10 @@ export const terminalsContract = {
       ),
     stacks: { show: (all, own) => all.filter((each) => own.has(each.connectionId, terminalResources(each))) },
   }),
-  /** Returns immediately; `watch` reports the outcome. Errors: `connection.readOnly`, `engine.notFound`. */
+  /**
+   * Returns without waiting for the shell to start. Use `terminals.watch` to get the outcome. Can throw
+   * `connection.readOnly` or `engine.notFound`.
+   */
   open: command(
     onConnection.extend({
       target: terminalTarget,

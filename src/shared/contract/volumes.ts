@@ -11,8 +11,8 @@ import { isIn, canUseResource, ownersOf, toStackResources, type OwnStacks } from
 const name = z.string().trim().min(1, 'Enter a name.').max(100)
 
 /**
- * Keeps only the volumes that are created or mounted by stacks that the token can access. Hides any other
- * services and containers that use those volumes.
+ * Keeps only the volumes that the token's stacks created or mount. If other services or containers also use
+ * those volumes, they are hidden.
  */
 function filterVolumes(
   all: VolumeInventory,
@@ -46,15 +46,19 @@ export const volumesContract = {
   }),
   /** The shares that are mounted on each node, as of the last background check. Does not contact the nodes. */
   mounted: query(onConnection, z.array(mountedShare)),
-  /** Lists the server's NFS exports with `showmount -e`, trying nodes until one gets a reply. Errors: `volume.mountFailed`, `host.commandFailed`. */
+  /**
+   * Lists the server's NFS exports by running `showmount -e` on one node after another, until the server
+   * replies. Can throw `volume.mountFailed` or `host.commandFailed`.
+   */
   exports: query(onConnection.extend({ server: z.string().trim().min(1).max(255) }), exportList, {
     role: 'operator',
   }),
   /** A helper image for testing and copying volumes. Prefers one that the cluster already has. */
   image: query(onConnection, z.object({ image: z.string() })),
   /**
-   * Runs a short-lived job on every schedulable node. The job mounts the share, writes, reads back, measures the
-   * speed and cleans up. The stream ends with the test. Canceling the stream stops and removes the job.
+   * Tests a network share by running a short job on every schedulable node. The job mounts the share, writes
+   * a file, reads it back, measures the speed and cleans up. The stream ends when the test finishes.
+   * Canceling the stream stops and removes the job.
    */
   test: stream(
     'latest',
@@ -76,7 +80,7 @@ export const volumesContract = {
   /**
    * If `password` is omitted, an existing profile keeps its password, and a new profile copies the password of the
    * profile given in `passwordOf`.
-   * Errors: `object.name` if another profile has the same name.
+   * Throws `object.name` if another profile has the same name.
    */
   saveProfile: command(
     z.object({

@@ -7,7 +7,10 @@ const SHELL_WORD = /(?:"(?:[^"\\]|\\.)*"|'[^']*'|[^\s"';&|])+/g
 export const splitWords = (text: string): string[] =>
   (text.match(SHELL_WORD) ?? []).map((word) => word.replaceAll(/"((?:[^"\\]|\\.)*)"|'([^']*)'/g, '$1$2'))
 
-/** For `sh -c SCRIPT`, the words of the script. Otherwise the command itself. */
+/**
+ * If the command has the form `sh -c SCRIPT`, returns the words of the script. Otherwise returns the command
+ * unchanged.
+ */
 export function commandWords(command: readonly string[]): readonly string[] {
   const flag = command.findIndex(
     (word, index) => /^-\w*c$/.test(word) && command.slice(0, index).some(isShell),

@@ -69,14 +69,20 @@ export const defaultImage = (engine: DatabaseEngine): string =>
 
 const tagOf = (image: string): string => /:([^:/@]+)(?:@|$)/.exec(image.replace(/@.*/, ''))?.[1] ?? ''
 
-/** The version in the tag, such as `17.11`, or null. For PostgreSQL extension tags such as `0.8.1-pg17`, returns `17`. */
+/**
+ * Returns the version in the image tag, such as `17.11`, or null if there is none. For a PostgreSQL extension
+ * image with a tag such as `0.8.1-pg17`, returns the PostgreSQL version, `17`.
+ */
 export function versionOf(engine: DatabaseEngine, image: string): string | null {
   const tag = tagOf(image)
-  const named = engine === 'postgres' ? /(?:^|-)pg(\d+(?:\.\d+)?)/.exec(tag)?.[1] : undefined
-  return named ?? /^v?(\d+(?:\.\d+){0,2})(?:-|$)/.exec(tag)?.[1] ?? null
+  const postgresVersion = engine === 'postgres' ? /(?:^|-)pg(\d+(?:\.\d+)?)/.exec(tag)?.[1] : undefined
+  return postgresVersion ?? /^v?(\d+(?:\.\d+){0,2})(?:-|$)/.exec(tag)?.[1] ?? null
 }
 
-/** The major version, such as `17` or `11.8`, or null if the tag has none. Data files work only with one major version. */
+/**
+ * Returns the major version, such as `17` or `11.8`, or null if the tag has none. A database's data files
+ * work only with the major version that wrote them.
+ */
 export function majorOf(engine: DatabaseEngine, image: string): string | null {
   const numbers = versionOf(engine, image)?.split('.') ?? []
   const { majorParts } = engines[engine]
@@ -90,7 +96,10 @@ export const formatMajorVersion = (engine: DatabaseEngine, image: string): strin
 export const missingVersionMessage = (engine: DatabaseEngine): string =>
   `Use a tag that includes the version, such as ${defaultImage(engine)}.`
 
-/** Explains why a dump from `from` cannot be loaded into `to`, or returns null if it can. */
+/**
+ * Explains why the image `to` cannot load a dump made by the image `from`. Returns null if the upgrade is
+ * possible.
+ */
 export function findUpgradeProblem(engine: DatabaseEngine, from: string, to: string): string | null {
   const [fromMajor, toMajor] = [majorOf(engine, from), majorOf(engine, to)]
   if (toMajor === null) return missingVersionMessage(engine)
@@ -104,10 +113,13 @@ export function findUpgradeProblem(engine: DatabaseEngine, from: string, to: str
     : null
 }
 
-/** Supported upgrades with the same repository and variant, newest first. */
+/**
+ * Returns the images that a database can be upgraded to, newest first. They have the same repository and
+ * variant (such as `-alpine`) as the current image.
+ */
 export function upgradeImages(engine: DatabaseEngine, image: string): string[] {
-  const [named = ''] = image.split('@')
-  const repository = named.replace(/:[^:/]+$/, '')
+  const [taggedImage = ''] = image.split('@')
+  const repository = taggedImage.replace(/:[^:/]+$/, '')
   if (repository.split('/').at(-1) !== engines[engine].repository) return []
   const variant = tagOf(image).includes('-alpine') ? '-alpine' : ''
   return engines[engine].tags

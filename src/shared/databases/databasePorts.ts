@@ -23,7 +23,7 @@ export const isDatabasePort = (service: ImageAndLabels, target: number): boolean
 export const publishesDatabasePort = (service: ImageAndLabels & Pick<Service, 'ports'>): boolean =>
   service.ports.some(({ target }) => isDatabasePort(service, target))
 
-/** The ports that advice may help to make reachable. */
+/** Returns the published ports except database ports, so that hints never suggest exposing a database. */
 export const nonDatabasePorts = (service: ImageAndLabels & Pick<Service, 'ports'>): Service['ports'] =>
   service.ports.filter(({ target }) => !isDatabasePort(service, target))
 

@@ -8,7 +8,7 @@ interface Options {
   readonly mode?: object
 }
 
-/** @param mounts as in `data:/var/lib/mysql` */
+/** @param mounts entries in the form `source:target`, such as `data:/var/lib/mysql` */
 const specOf = (image: string, mounts: string[] = [], { env, args, label, mode }: Options = {}) => ({
   Labels: label === undefined ? {} : { 'swarmdeck.backup': label },
   Mode: mode,
@@ -70,7 +70,7 @@ describe('the volume that a dump covers', () => {
     expect(storage).toMatchObject({ mount: null, mountAt: '/var/lib/postgresql' })
   })
 
-  it('follows the inspected image rather than the tag', () => {
+  it('is determined from the inspected image rather than the tag', () => {
     const image = { env: ['PGDATA=/var/lib/postgresql/data'], volumes: ['/var/lib/postgresql/data'] }
     expect(databaseStorage(specOf('postgres', ['data:/var/lib/postgresql']), image)?.mount).toBeNull()
   })
@@ -104,7 +104,7 @@ describe('whether a database is dumped', () => {
     ['mongo-express', undefined],
   ])('%s: %s', (image, dumped) => expect(storageOf(image)?.dumped).toBe(dumped))
 
-  it('follows the label', () => {
+  it('can be overridden with the backup label', () => {
     expect(storageOf('bitnami/mariadb', ['data:/bitnami/mariadb'], { label: 'mysql' })).toMatchObject({
       dumpedVolume: 'data',
       marker: 'data/mysql',

@@ -5,12 +5,17 @@ import { versionOf } from './databaseEngines.ts'
 import { databaseKind, type DatabaseKind, type DatabaseStorage } from '../model/databaseStorage.ts'
 
 /**
- * A label for volumes and services. `false` excludes them from full backups, `volume` copies their files, and a
- * database kind such as `postgres` forces a dump.
+ * A label that controls how a volume or service is backed up:
+ * - `false` excludes it from full backups.
+ * - `volume` copies its files.
+ * - A database kind, such as `postgres`, forces a database dump.
  */
 export const backupLabel = 'swarmdeck.backup'
 
-/** Image names must match exactly (ignoring the registry and account), because exporters and admin tools have similar names. */
+/**
+ * Database images that are backed up with a dump. The last segment of the image name must match exactly,
+ * because exporters and admin tools have similar names.
+ */
 const DUMPED_IMAGES: Readonly<Record<DatabaseKind, readonly string[]>> = {
   postgres: ['postgres', 'postgis', 'pgvector', 'pgvecto-rs'],
   mysql: ['mysql', 'mariadb'],
@@ -24,8 +29,8 @@ const COPIED_IMAGES: Readonly<Record<DatabaseKind, readonly string[]>> = {
   redis: [],
 }
 /**
- * Docker Hub accounts that publish official database images or variants of them. On other registries, the
- * account is not checked, because they may be mirrors.
+ * Docker Hub accounts that publish official database images or variants of them. Other registries may be
+ * mirrors, so any account is accepted there.
  */
 const HUB_ACCOUNT = /^(?:library|amd64|arm64v8|arm32v\d|postgis|pgvector|ankane|tensorchord|redis|valkey)$/
 /** Vendors whose images have the official names but different entrypoints and data folders. */
@@ -63,7 +68,10 @@ export interface ServerSettings {
 
 export interface DataLayout {
   readonly folder: string
-  /** The image's `VOLUME` paths. Each one shadows any mount of a parent folder. */
+  /**
+   * The image's `VOLUME` paths. Docker creates an anonymous volume at each path, so data written there does
+   * not reach a volume that is mounted at a parent folder.
+   */
   readonly volumes: readonly string[]
   /** A file or folder that exists in `folder` whenever the server has data. */
   readonly marker: string
@@ -108,8 +116,9 @@ const isBitnami = ({ image, targets }: ServerSettings): boolean =>
   /(?:^|\/)bitnami\w*\//.test(image) || targets.some((target) => isWithin(target, '/bitnami'))
 
 /**
- * If the tag has no version, infers the version from the mounts. A mount at the old data path implies a version
- * before 18, because PostgreSQL 18 refuses to start with that mount.
+ * Returns the major version of PostgreSQL. If the version is unknown, it is inferred from the mounts. A mount
+ * at /var/lib/postgresql/data implies a version before 18, because PostgreSQL 18 refuses to start with that
+ * mount.
  */
 function postgresMajor({ image, env, targets }: ServerSettings): number {
   const isVersioned = [...DUMPED_IMAGES.postgres, 'timescaledb'].includes(nameOf(image))
@@ -130,7 +139,10 @@ function cleanPath(path: string): string {
 
 const isWithin = (path: string, folder: string): boolean => path === folder || path.startsWith(`${folder}/`)
 
-/** Returns the deepest mount that contains the folder, or the first of them if several have the same path. */
+/**
+ * Returns the deepest mount that contains the folder. If several mounts have the same path, the first one
+ * wins.
+ */
 export const findContainingMount = <T extends { readonly target: string }>(
   folder: string,
   mounts: readonly T[],
@@ -165,10 +177,10 @@ const specRecord = z.object({
 })
 
 /**
- * Returns null if the service is not a database.
- * @param spec a service spec of the Docker API
- * @param imageConfig the configuration of the inspected image. If it is missing, the paths of the official
- * image with the same tag are assumed.
+ * Describes where a database service stores its data. Returns null if the service is not a database.
+ * @param spec a service spec from the Docker API
+ * @param imageConfig the result of inspecting the image. If omitted, the image is assumed to use the same
+ * paths as the official image with that tag.
  */
 export function databaseStorage(
   spec: unknown,

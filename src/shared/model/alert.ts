@@ -3,7 +3,10 @@ import { z } from 'zod'
 import { toStackResources, type StackResource, type StackResources } from '../access/stackScope.ts'
 import { healthReason } from './cluster.ts'
 
-/** The `connectionId` of alerts about Swarmdeck itself. They are sent once, and listed with every cluster. */
+/**
+ * The `connectionId` of alerts about Swarmdeck itself. Such an alert appears in the alert list of every
+ * cluster, but its notification is sent only once.
+ */
 export const NO_CLUSTER = ''
 
 export const alertRule = z.object({
@@ -11,9 +14,9 @@ export const alertRule = z.object({
   name: z.string().trim().min(1, 'Enter a name.').max(100),
   on: z.boolean(),
   when: z.discriminatedUnion('kind', [
-    /** The cluster's health report contains one of these findings. */
+    /** The cluster's health report contains a problem of one of these kinds. */
     z.object({ kind: z.literal('finding'), findings: z.array(healthReason.shape.kind).min(1) }),
-    /** A node or a service's task uses more than `over` percent of a resource. */
+    /** The resource usage of a node or task exceeds the percentage in `over`. */
     z.object({
       kind: z.literal('figure'),
       /** For a service, 100% is the task's limit, or the node's capacity if there is no limit. */
@@ -21,11 +24,14 @@ export const alertRule = z.object({
       figure: z.enum(['cpu', 'memory', 'disk']),
       over: z.number().min(1, 'Enter a number from 1 to 100.').max(100, 'Enter a number from 1 to 100.'),
     }),
-    /** An operation, the deploy of a new commit or an automation rule failed. */
+    /** Something failed: an operation, an automation rule, or the deploy of a new commit. */
     z.object({ kind: z.literal('failed'), what: z.enum(['deploy', 'operation', 'automation']) }),
     /** The connection to the cluster was lost. */
     z.object({ kind: z.literal('away') }),
-    /** A problem with Swarmdeck itself: the always-on host is unreachable, the heartbeat is failing, or Swarmdeck was down. */
+    /**
+     * Swarmdeck itself has a problem: the always-on host is unreachable, the heartbeat is failing, or
+     * Swarmdeck was not running.
+     */
     z.object({ kind: z.literal('self'), what: z.enum(['host', 'heartbeat', 'downtime']) }),
   ]),
   /** How long the condition must last before a notification is sent. */
@@ -41,9 +47,9 @@ export type AlertRule = z.infer<typeof alertRule>
 
 /** How often a rule would have fired on a cluster. */
 export const rulePreview = z.object({
-  /** In the last 24 hours. */
+  /** The number of alerts in the last 24 hours. */
   day: z.number().int(),
-  /** In the last 7 days. */
+  /** The number of alerts in the last 7 days. */
   week: z.number().int(),
   /** The source of the counts, such as `past alerts`. */
   basis: z.string(),
@@ -117,7 +123,10 @@ export const alert = healthReason.pick({ severity: true, text: true, because: tr
       name: z.string(),
     })
     .nullable(),
-  /** The objects affected by a failure. Stored with the alert, because the rule may be edited or removed later. */
+  /**
+   * The objects that a failure affected. They are stored with the alert, because the automation rule that
+   * failed may be edited or removed later.
+   */
   concerns: z
     .array(
       z.object({ kind: z.custom<StackResource['kind']>((kind) => typeof kind === 'string'), id: z.string() }),

@@ -10,7 +10,7 @@ export const alwaysOnHost = z.object({
   name: z.string(),
   /** For example, `root@10.20.0.40`. */
   address: z.string(),
-  /** Without secrets. */
+  /** The connection settings, with passwords and passphrases removed. */
   endpoint,
   /** Null if the host is not responding. `error` has the reason. */
   running: z.object({ version: z.string(), since: z.iso.datetime() }).nullable(),
@@ -18,11 +18,14 @@ export const alwaysOnHost = z.object({
 })
 export type AlwaysOnHost = z.infer<typeof alwaysOnHost>
 
-/** A message relayed from the always-on host. The first has the transport's ID, and the others carry RPC frames. */
+/**
+ * A message relayed from the always-on host. The first message has the transport's ID, and later messages
+ * carry RPC frames.
+ */
 export const relayMessage = z.union([z.object({ id: z.string() }), z.object({ frames: z.array(z.string()) })])
 export type RelayMessage = z.infer<typeof relayMessage>
 
-/** The plan for moving a cluster to the host. */
+/** The plan for moving a cluster and its automation rules to the always-on host. */
 export const alwaysOnMove = z.object({
   connectionId: z.string(),
   name: z.string(),
@@ -32,7 +35,10 @@ export const alwaysOnMove = z.object({
   rules: z.array(z.string()),
   /** Rules that cannot move because they depend on this computer. `why` gives the reason and a fix. */
   staying: z.array(z.object({ name: z.string(), why: z.string() })),
-  /** Stacks whose newer revisions are copied, including files and variables. */
+  /**
+   * Stacks that have newer revisions on this computer than on the host. Those revisions are copied with their
+   * files and variables.
+   */
   stacks: z.array(z.string()),
   /** Git servers and registries whose saved credentials are copied. */
   gitLogins: z.array(z.string()),
@@ -41,29 +47,35 @@ export const alwaysOnMove = z.object({
   destinations: z.array(z.string()),
   /** Webhook channels that are copied to the host. They also remain on this computer. */
   channels: z.array(z.string()),
-  /** Channels that cannot work on the host. */
+  /** Notification channels that are not copied, because they would not work on the always-on host. */
   localChannels: z.array(z.object({ name: z.string(), why: z.string() })),
-  /** Alert rules that are copied, because a copied channel or a moved automation rule depends on them. */
+  /**
+   * Alert rules that are copied to the host, because the transferred channels or automation rules depend on
+   * them.
+   */
   alertRules: z.array(z.string()),
   /** Alert rules that are not overwritten, because they were edited on the always-on host. */
   keptAlertRules: z.array(z.string()),
   /** Whether any channel will be notified if a rule fails on the host. */
   notifies: z.boolean(),
   /**
-   * The heartbeat is not moved if the always-on host already has a different one (`hostHasOwn`) or if the URL
-   * points to this computer (`local`).
+   * Whether the always-on host takes over sending the heartbeat. It does not if it already has a different
+   * heartbeat URL (`hostHasOwn`), or if the URL points to this computer (`local`).
    */
   heartbeat: z.enum(['none', 'moves', 'hostHasOwn', 'local']),
   /** Whether passwords are copied. */
   passwords: z.boolean(),
-  /** SSH accounts that the always-on host will get access to with its own key, such as `root@10.20.0.11`. */
+  /** SSH accounts, such as `root@10.20.0.11`, on which the always-on host's SSH key will be authorized. */
   logins: z.array(z.string()),
   /** Why the cluster cannot be moved, or null if it can. */
   obstacle: z.string().nullable(),
 })
 export type AlwaysOnMove = z.infer<typeof alwaysOnMove>
 
-/** A rule being moved to the host. Its runs are included because they record which commits were already tried. */
+/**
+ * An automation rule that is being moved to the always-on host. The run history is included, so that the host
+ * knows which commits the rule has already tried to deploy.
+ */
 export const movedRule = z.object({
   rule: automationRule,
   nextAt: z.iso.datetime().nullable(),
@@ -89,7 +101,7 @@ export type Heartbeat = z.infer<typeof heartbeat>
 /** A revision being copied to the host. It contains secrets, so it is sent only between main processes. */
 export const transferredRevision = z.object({
   revision: stackRevision,
-  /** In the revision store's format. The store validates it. */
+  /** The revision's contents, in the format of the revision store. The store validates them on import. */
   document: z.unknown(),
   variables: z.record(z.string(), z.string()),
   /** Digests for detecting changes to secret files. */

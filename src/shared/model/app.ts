@@ -35,7 +35,10 @@ export const appOverrides = z.object({
     .regex(/^\w[\w.-]*$/, 'Enter a version, such as 24 or 3.13.')
     .optional(),
   port: z.number().int().min(1).max(65_535).optional(),
-  /** If empty, the build step is skipped. Languages that must be built use the detected command instead. */
+  /**
+   * The build command. If empty, the build step is skipped, unless the language requires a build. In that
+   * case, the detected command is used.
+   */
   build: commandLine.optional(),
   /** If empty, the detected command is used. */
   start: commandLine.optional(),
@@ -68,7 +71,10 @@ export const appPlan = z.object({
   dockerfile: z.string(),
   /** How the type was detected, such as `package.json with the script "start"`. */
   because: z.string(),
-  /** Variables from `.env.example`, plus those the framework needs. Possible secrets have empty values. */
+  /**
+   * The variables from `.env.example`, plus any variables that the framework needs. A value is left empty if
+   * it may be a secret.
+   */
   variables: z.array(z.object({ name: z.string(), value: z.string() })),
   /** True if the build needs files from outside the app's folder, as in a monorepo workspace. */
   inWorkspace: z.boolean().optional(),
@@ -97,7 +103,7 @@ export const imagePrefix = z
   )
 
 export const appVersion = z.object({
-  /** Pinned to the digest that the nodes have. */
+  /** The image reference, pinned to the digest that the nodes have. */
   image: z.string(),
   /** The first 12 characters of the commit hash. */
   commit: z.string(),
@@ -116,7 +122,10 @@ export const app = z.object({
   source: appSource,
   type: appType,
   port: z.number().int(),
-  /** Set if the user customized the Dockerfile. Otherwise the Dockerfile is determined again for each version. */
+  /**
+   * Set only if the user edited the Dockerfile. Otherwise the Dockerfile is detected or generated for each
+   * build.
+   */
   dockerfile: z.string().optional(),
   /** Whether new commits are deployed automatically. */
   autoDeploy: z.boolean(),
@@ -128,9 +137,12 @@ export const app = z.object({
   blueGreen: z.boolean(),
   /** The ID of the build node. Empty if none was chosen. */
   buildOn: z.string(),
-  /** The registry to push to. If empty, images are copied to the nodes over their direct connections. */
+  /** The registry that images are pushed to. If empty, Swarmdeck copies the images directly to each node. */
   registry: z.string(),
-  /** An HTTP path, a command or the word `port`. If empty, there is no check. If undefined, Swarmdeck picks a check for the image. */
+  /**
+   * An HTTP path, a command, or the word `port` to check that the app's port is open. An empty string
+   * disables the health check. If omitted, Swarmdeck chooses a check that suits the image.
+   */
   healthCheck: z.string().optional(),
   /** Names of the secrets that the build reads with `RUN --mount=type=secret`. */
   buildSecrets: z.array(z.string()),
@@ -140,7 +152,7 @@ export const app = z.object({
   unbuilt: z.array(z.string()).optional(),
   /** Set only if this app is a preview. */
   preview: previewMark.optional(),
-  /** Newest first; the service runs `current`. */
+  /** The built versions, newest first. `current` is the image that the service is running. */
   versions: z.array(appVersion),
   current: z.string(),
   /** Null if the app is not exposed. */
@@ -179,7 +191,7 @@ export const siteCheck = z.object({
   status: z.enum(['ok', 'warn', 'bad']),
   /** Omitted if nothing is wrong, or if the site could not be checked. */
   cause: siteCause.optional(),
-  /** The HTTP status. Like `responseMs`, omitted if there was no response. */
+  /** The HTTP status code. `code` and `responseMs` are omitted if there was no response. */
   code: z.number().int().optional(),
   responseMs: z.number().optional(),
   /** A short summary, such as `DNS points elsewhere`. */
@@ -252,7 +264,10 @@ export const appBuild = z.object({
   seconds: z.number(),
   /** The hostname of the build node. Empty if unknown. */
   node: z.string().default(''),
-  /** The port that the app actually listens on. Null if it matches the configured port or is unclear. */
+  /**
+   * The port that the app actually listens on, if it differs from the configured port. Null if the ports
+   * match or the actual port is unknown.
+   */
   listensOn: z.number().int().nullable().default(null),
 })
 export type AppBuild = z.infer<typeof appBuild>

@@ -5,7 +5,7 @@ import { z } from 'zod'
 export const previewMark = z.object({
   /** The name of the parent app. */
   of: z.string().min(1),
-  /** For a fork, the name of the branch in the fork. */
+  /** The branch name. For a pull request from a fork, this is the branch in the fork. */
   branch: z.string(),
   /** The preview is removed when the pull request closes. */
   pullRequest: z.object({ number: z.number().int(), title: z.string(), url: z.string() }).nullable(),
@@ -35,14 +35,20 @@ export const previewSettings = z.object({
   most: z
     .number('Enter a number.')
     .int('Enter a whole number.')
-    .min(1, 'Allow at least 1 preview.')
-    .max(50, 'Allow at most 50 previews.')
+    .min(1, 'The preview limit must be at least 1.')
+    .max(50, 'The preview limit must be 50 or less.')
     .default(3),
-  /** Added or overridden variables. `{name}`, `{domain}` and `{branch}` expand to the preview's values. */
+  /**
+   * Environment variables to add or override in each preview. The placeholders `{name}`, `{domain}` and
+   * `{branch}` are replaced with the preview's name, domain and branch.
+   */
   env: z
     .record(z.string().regex(/^[^=\s\0]+$/, 'A name cannot contain spaces or “=”.'), z.string().max(10_000))
     .default({}),
-  /** Names of the app variables that previews inherit. Sharing is opt-in, because any variable can hold production credentials. */
+  /**
+   * The names of the app's variables that previews inherit. Nothing is inherited by default, because any
+   * variable can hold production credentials.
+   */
   shared: names.default([]),
   /**
    * Legacy fields. Variables in `sharedData` are treated as part of `shared`. Variables in `withheld` are
@@ -108,7 +114,7 @@ export type PullRequest = z.infer<typeof pullRequest>
 export const previewReport = z.object({
   /** Errors that occurred during the check. */
   problems: z.array(z.string()),
-  /** Branches that should have a preview and have none. */
+  /** Branches that qualify for an automatic preview but do not have one. */
   missing: z.array(
     z.object({
       name: z.string(),

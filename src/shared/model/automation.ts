@@ -12,8 +12,8 @@ export const schedule = z.object({
   /** For example, `Europe/Berlin`. */
   timeZone: z.string(),
   /**
-   * An interval that cron cannot express, counted from `start`. If the unit is `days`, `cron` applies only on every
-   * nth day. If the unit is `minutes`, `cron` is ignored.
+   * An interval that cron cannot express, counted from `start`. If the unit is `days`, the rule runs every
+   * `count` days, at the time given in `cron`. If the unit is `minutes`, `cron` is ignored.
    */
   interval: z
     .object({
@@ -59,8 +59,8 @@ const ruleTrigger = z.discriminatedUnion('kind', [
 ])
 
 /**
- * Identifies the last alert that the rule handled. An ID alone is not enough, because deleted IDs are reused. A
- * time alone is not enough, because clocks can go back.
+ * Identifies the last alert that the rule handled. Both fields are needed, because the IDs of deleted alerts
+ * are reused and the system clock can be set back.
  */
 const alertCursor = z.object({ id: z.number().int(), since: z.iso.datetime() })
 export type AlertCursor = z.infer<typeof alertCursor>
@@ -106,15 +106,15 @@ export const automationRule = z.object({
   /** The user who last edited, enabled or disabled the rule. If set, this user is the rule's owner. */
   changedBy: z.string().optional(),
   /**
-   * The ID of the access token of the rule's owner. Null if the owner did not use a named token. Earlier
-   * releases did not store this field.
+   * The ID of the owner's access token. Null if the owner did not use a named token. Rules saved by earlier
+   * releases do not have this field.
    */
   tokenId: z.string().nullable().optional(),
   /** True if the rule is defined by service labels and must be changed there. */
   fromLabels: z.boolean().default(false),
   /** Why the rule cannot do its work, such as an unreachable repository. */
   problem: ruleProblem.nullable().default(null),
-  /** Set only for rules with an alert trigger. */
+  /** The last alert that the rule handled. Set only for rules with an alert trigger. */
   answered: alertCursor.optional(),
 })
 export type AutomationRule = z.infer<typeof automationRule>
@@ -138,7 +138,10 @@ export const automationRun = z.object({
   id: z.number().int(),
   ruleId: z.string(),
   ruleName: z.string(),
-  /** What started the run. `catchUp`: a missed scheduled run. `unknown`: stored by an earlier or a later release. */
+  /**
+   * What started the run. `catchUp` makes up for a missed scheduled run. `unknown` means that another
+   * Swarmdeck release stored the run, with a trigger that is missing or not recognized.
+   */
   trigger: z.enum(['schedule', 'catchUp', 'manual', 'alert', 'load', 'commit', 'unknown']).catch('unknown'),
   /** The trigger as display text, such as the text of the alert. */
   why: z.string(),
@@ -176,7 +179,10 @@ export const automationState = automationRule.extend({
 })
 export type AutomationState = z.infer<typeof automationState>
 
-/** Simulates an autoscaling rule on past metrics. `needed` and `replicas` have one value per timestamp. */
+/**
+ * The result of simulating an autoscaling rule on past metrics. `needed` and `replicas` have one value for
+ * each entry in `times`.
+ */
 export const loadPreview = z.object({
   times: z.array(z.number()),
   /** The number of tasks needed to meet the target. Null if there are no metrics for that time. */

@@ -30,14 +30,17 @@ export const clusterData = z.object({
   version: z.string().nullable(),
   /** Null if the node did not report it. For a database, this is the size of its volumes. */
   sizeBytes: z.number().nullable(),
-  /** Set by the label `swarmdeck.backup=false` on the volume or on all of its services. */
+  /** True if the volume, or every service that uses it, has the label `swarmdeck.backup=false`. */
   excluded: z.boolean(),
-  /** For an NFS or CIFS volume, its normalized address. In that case, `node` is any node that can read the share. */
+  /**
+   * The normalized address of the share, if this is an NFS or CIFS volume. `node` is then any node that can
+   * read the share.
+   */
   share: z.string().nullish(),
 })
 export type ClusterData = z.infer<typeof clusterData>
 
-/** A mount of a service that Swarmdeck cannot back up. */
+/** A service mount whose data Swarmdeck cannot back up. */
 export const unsupportedMount = z.object({
   service: z.string(),
   stack: z.string().nullable(),
@@ -45,7 +48,7 @@ export const unsupportedMount = z.object({
   /** The host path of a bind mount, or the name of a cluster volume. */
   source: z.string().nullable(),
   target: z.string(),
-  /** Set by the service label `swarmdeck.backup=false`. */
+  /** True if the service has the label `swarmdeck.backup=false`. */
   excluded: z.boolean(),
 })
 export type UnsupportedMount = z.infer<typeof unsupportedMount>
@@ -56,7 +59,10 @@ export const restoreTest = z.object({
   passed: z.boolean(),
   /** A summary of the contents, such as `3 databases with 42 tables`, or of the failure. */
   detail: z.string(),
-  /** The error code if the test failed. Earlier releases stored no code, and their `detail` may contain user data. */
+  /**
+   * The error code, if the test failed. Results from earlier releases have no code, and their `detail` may
+   * contain user data.
+   */
   code: z.string().optional(),
 })
 export type RestoreTest = z.infer<typeof restoreTest>
@@ -67,7 +73,7 @@ export const backupManifest = z.object({
   kind: dataKind,
   /** The connection's name when the backup was made. */
   cluster: z.string(),
-  /** `swarmId` and `dataId` are absent in backups made by earlier releases. See `backups/identity.ts`. */
+  /** `swarmId` and `dataId` are absent in backups made by earlier releases. */
   swarmId: z.string().optional(),
   dataId: z.string().optional(),
   /** The rule that made the backup. Absent in manual backups. */
@@ -79,7 +85,7 @@ export const backupManifest = z.object({
   node: z.string(),
   /** The service's image. A test restore runs this image. */
   image: z.string().nullable(),
-  /** Passwords are removed from the options. Null for databases. */
+  /** The volume's definition, with passwords removed from its options. Null for a database backup. */
   volume: z
     .object({
       name: z.string(),
@@ -88,10 +94,13 @@ export const backupManifest = z.object({
       labels: z.record(z.string(), z.string()),
     })
     .nullable(),
-  /** Where services mounted the volume. A restore uses this to find the new volume after a migration. */
+  /**
+   * The services that mounted the volume, and their mount paths. If the volume is migrated later, a restore
+   * uses these mounts to find its replacement.
+   */
   mounts: z.array(z.object({ service: z.string(), target: z.string() })).optional(),
   createdAt: z.iso.datetime(),
-  /** Before compression. */
+  /** The size of the data before compression. */
   bytes: z.number(),
   /** The name, size and SHA-256 of the data file next to the manifest. */
   file: z.string(),
@@ -109,14 +118,16 @@ export const backupManifest = z.object({
    */
   earlierTest: restoreTest.optional(),
   /**
-   * The creation time of a backup whose smaller size the user confirmed as expected. Each later backup inherits
-   * this value.
+   * If a backup is much smaller than the previous one, the user can confirm that this is expected. This field
+   * holds the creation time of the confirmed backup, and is copied to each later backup.
    */
   sizeAcceptedAt: z.iso.datetime().optional(),
 })
 export type BackupManifest = z.infer<typeof backupManifest>
 
-/** How a backup's data file differed from its manifest when the destination was last listed. */
+/**
+ * A problem with a backup's data file, detected by comparing the destination's file list with the manifest.
+ */
 export const fileProblem = z.enum(['missing', 'wrongSize'])
 export type FileProblem = z.infer<typeof fileProblem>
 
@@ -130,8 +141,8 @@ export const isUsable = (backup: Checks): boolean =>
   backup.fileProblem === undefined && backup.tested?.passed !== false
 
 /**
- * Keeps the latest `copies` usable backups of each volume or database, plus all backups from the last `days`
- * days.
+ * `copies` is the number of recent usable backups to keep for each volume or database. `days` additionally
+ * keeps every backup that is newer than that many days.
  */
 export const retentionPolicy = z.object({
   copies: z.number().int().min(1).max(1000).default(7),

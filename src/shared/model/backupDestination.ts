@@ -65,7 +65,10 @@ export const destinationDraft = z.object({
   name: destinationName,
   place: backupLocation,
   secretKey: z.string().trim().max(1000).optional(),
-  /** Encrypts future backups. It cannot be changed, because existing backups depend on it. */
+  /**
+   * The passphrase that encrypts new backups. Once set, it cannot be changed, because it is needed to decrypt
+   * the existing backups.
+   */
   passphrase: z.string().min(8, 'Use at least 8 characters.').max(1000).optional(),
   /**
    * If true, the destination must already contain encrypted backups. This catches a mistyped folder before

@@ -20,7 +20,10 @@ export const backupSummary = backupManifest
   .extend({
     destination: z.string(),
     path: z.string(),
-    /** `legacy`: made by an earlier release that did not record the origin. Such a backup is never deleted automatically. */
+    /**
+     * How the backup was started. `legacy` means that an earlier release made the backup and did not record
+     * its origin. Legacy backups are never deleted automatically.
+     */
     origin: z.enum(['rule', 'manual', 'legacy']).optional(),
     fileProblem: fileProblem.optional(),
     /**
@@ -67,7 +70,10 @@ export const dataWithBackups = clusterData.extend({
    * same name as this one.
    */
   cluster: z.string().nullable(),
-  /** If the backups come from another swarm and record its ID, that ID. */
+  /**
+   * The ID of the other swarm that made the backups. Omitted if this swarm made them, or if the ID is
+   * unknown.
+   */
   otherSwarmId: z.string().optional(),
   /** Newest first. */
   copies: z.array(backupSummary),

@@ -27,7 +27,10 @@ export const clusterInfo = z.object({
   subnetSize: z.number().int(),
   dataPathPort: z.number().int(),
   taskHistory: z.number().int(),
-  /** Seconds by which the manager's clock is ahead of this computer's. 0 if the difference is negligible. */
+  /**
+   * How many seconds the manager's clock is ahead of this computer's clock. 0 if the difference is
+   * negligible.
+   */
   clockAhead: z.number().int(),
 })
 export type ClusterInfo = z.infer<typeof clusterInfo>
@@ -69,17 +72,17 @@ export const healthReason = z.object({
     'siteCertificate',
     'dataNotInVolume',
   ]),
-  /** Identifies a finding that has no `link`. For a network share, this is the share's server. */
+  /** Identifies the affected object if `link` is null. For a network share, this is the share's server. */
   subject: z.string().optional(),
-  /** The failing component of a `siteDown` or `siteCertificate` finding. */
+  /** The component that is failing. Set if `kind` is `siteDown` or `siteCertificate`. */
   cause: siteCause.optional(),
   /** A one-clause summary, such as how many of a service's replicas are running. */
   text: z.string(),
   /** The cause in plain language, if known. */
   because: z.string().nullable(),
-  /** Docker's own message that supports the finding. */
+  /** Docker's original message about the problem, if there is one. */
   evidence: z.string().nullable(),
-  /** What to do about it, in one or two sentences. */
+  /** How to fix the problem, in one or two sentences. */
   remedy: z.string().nullable(),
   /** A suggested action and its button label. */
   action: z.object({ label: z.string(), action }).nullable(),
@@ -89,9 +92,9 @@ export type HealthReason = z.infer<typeof healthReason>
 
 export const clusterHealth = z.object({
   /**
-   * `critical`: quorum is lost, a node is down or isolated, a site is down, or a service is crash looping or has no
-   * running tasks.
-   * `degraded`: less is running than desired.
+   * - `critical`: quorum is lost, a node is down or isolated, a website is down, or a service is crash
+   *   looping or has no running tasks.
+   * - `degraded`: there is a less serious problem, such as a service with fewer running tasks than desired.
    */
   overall: z.enum(['healthy', 'degraded', 'critical']),
   reasons: z.array(healthReason),
@@ -132,8 +135,9 @@ export const clusterStatistics = z.object({
 export type ClusterStatistics = z.infer<typeof clusterStatistics>
 
 /**
- * An incremental update to a cluster's live state. `reset` discards all earlier state, and is set on the first
- * update and after a reconnect. While `link` is not `connected`, the state is stale and is shown as such.
+ * An incremental update to a cluster's state. If `reset` is true, the client must discard all earlier state.
+ * This happens on the first update and after a reconnect. While `link.state` is not `connected`, the UI marks
+ * the data as out of date.
  */
 export const clusterChange = z.object({
   reset: z.boolean(),
@@ -141,7 +145,10 @@ export const clusterChange = z.object({
   synced: z.boolean(),
   asOf: z.iso.datetime().nullable(),
   link: linkState.optional(),
-  /** Set if the connection works but no swarm is available (worker, no swarm, locked, quorum lost). */
+  /**
+   * Set if the connection works but the swarm cannot be read: the node is a worker, is not in a swarm, is
+   * locked, or has lost quorum.
+   */
   problem: appErrorData.nullable().optional(),
   info: clusterInfo.optional(),
   health: clusterHealth.optional(),
@@ -167,9 +174,9 @@ export const connectionSummary = z.object({
   link: linkState,
   problem: appErrorData.nullable(),
   overall: z.enum(['healthy', 'degraded', 'critical']).nullable(),
-  /** The findings in one line. */
+  /** A one-line summary of the cluster's health problems. */
   summary: z.string().nullable(),
-  /** The most serious finding. */
+  /** The most serious health problem. */
   worst: healthReason.nullable(),
   /** When the cluster became unhealthy or unreachable. Null if it is healthy or was never connected. */
   since: z.iso.datetime().nullable(),
@@ -190,13 +197,19 @@ export const connectionSummary = z.object({
 export type ConnectionSummary = z.infer<typeof connectionSummary>
 
 /**
- * A Docker event, an unexpected task exit (type `task`, action `exit`), or a gap in the recording (type `record`,
- * action `gap`). A gap lasts from `attributes.since` to `at`. The first gap has no start time.
+ * An entry in the event history. It is one of:
+ * - A Docker event.
+ * - An unexpected task exit (type `task`, action `exit`).
+ * - A period in which no events were recorded (type `record`, action `gap`). The period lasts from
+ *   `attributes.since` to `at`. The first gap has no start time.
  */
 export const swarmEvent = z.object({
-  /** Unique within a swarm. Repeated task exits update one event, which is emitted again with the same ID. */
+  /**
+   * Unique within a swarm. Repeated task exits are combined into one event, which keeps its ID when it is
+   * emitted again.
+   */
   id: z.string(),
-  /** Uses this computer's clock. */
+  /** The time of the event, according to this computer's clock. */
   at: z.iso.datetime(),
   type: z.enum(['service', 'node', 'secret', 'config', 'network', 'task', 'record', 'other']),
   action: z.string(),

@@ -9,7 +9,10 @@ import { registrySecret } from './registry.ts'
 
 const strings = z.record(z.string(), z.string())
 
-/** `id` is the ID in the original swarm, which service specs refer to. `spec` is the body of Docker's create request. */
+/**
+ * A backed-up Docker object. `id` is its ID in the original swarm, which the saved service specs refer to.
+ * `spec` is the request body that recreates the object.
+ */
 const savedObject = z.object({
   id: z.string(),
   name: z.string(),
@@ -30,7 +33,10 @@ const savedNode = z.object({
 })
 export type SavedNode = z.infer<typeof savedNode>
 
-/** Apps, managed databases and the proxy are services too. Their settings are in their labels. */
+/**
+ * This also covers apps, their databases and Traefik, because each is a service that stores its settings in
+ * labels.
+ */
 const savedService = savedObject.extend({
   /** The nodes that had a task of the service. */
   nodeIds: z.array(z.string()),
@@ -73,7 +79,10 @@ const savedImage = z.object({
   /** The reference in the service specs. */
   image: z.string(),
   services: z.array(z.string()),
-  /** The output of `docker save ID`, which has no tags. Null if the image was not saved. */
+  /**
+   * The archive from `docker save`. The image is saved by ID, so the archive has no tags. Null if the image
+   * was not saved.
+   */
   archive: z.object({ imageId: z.string(), path: z.string(), storedBytes: z.number() }).nullable(),
 })
 export type SavedImage = z.infer<typeof savedImage>
@@ -86,17 +95,28 @@ export const clusterDefinition = z.object({
   stack: z.string().nullable(),
   createdAt: z.iso.datetime(),
   nodes: z.array(savedNode),
-  /** Networks with swarm scope. Includes the ingress network and predefined networks, such as `host`, if a spec refers to them. */
+  /**
+   * The swarm-scoped networks. The ingress network and predefined networks, such as `host`, are included if a
+   * service spec refers to them.
+   */
   networks: z.array(savedObject),
   configs: z.array(savedObject),
   secrets: z.array(savedSecret),
   volumes: z.array(savedVolume),
   services: z.array(savedService),
-  /** Files, variables and Git sources, oldest first. A stack deployed with the Docker CLI has no revisions. */
+  /**
+   * Each stack's revisions, oldest first, with their files, variables and Git sources. A stack that was
+   * deployed with the Docker CLI has no revisions.
+   */
   stacks: z.array(z.object({ name: z.string(), revisions: z.array(transferredRevision) })),
-  /** Automation rules. Parse each one with `automationRule`, because another release may have other action kinds. */
+  /**
+   * Automation rules. They are only loosely validated here, because a rule from another release may use
+   * unknown action kinds. Parse each rule with `automationRule` before using it.
+   */
   rules: z.array(z.looseObject({ id: z.string(), name: z.string() })),
-  /** Credentials and build secrets are saved only together with secret values. */
+  /**
+   * `registries`, `gitServers` and `buildSecrets` are empty unless the user chose to back up secret values.
+   */
   registries: z.array(z.object({ server: z.string(), username: z.string(), secret: registrySecret })),
   /** `credentials` has the form `USER:TOKEN`. */
   gitServers: z.array(z.object({ server: z.string(), credentials: z.string() })),

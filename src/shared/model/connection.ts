@@ -37,12 +37,18 @@ export const sshHop = z.object({
   port: port.default(22),
   user,
   auth: sshAuth.default({ kind: 'auto' }),
-  /** Pins the host key. It is still rejected if known_hosts lists it as revoked or has a different key. */
+  /**
+   * The expected fingerprint of the host key. A matching key is still rejected if known_hosts lists it as
+   * revoked or has a different key for the host.
+   */
   hostKey: fingerprint.nullish(),
 })
 export type SshHop = z.infer<typeof sshHop>
 
-/** The special hop index for the sudo password on the target host. */
+/**
+ * SSH secrets are indexed by hop: 0 for the target host, and 1 and up for its jump hosts. This special index
+ * stands for the sudo password on the target host.
+ */
 export const SUDO_HOP = -1
 
 const oneLine = /^[^\r\n]*$/
@@ -120,7 +126,13 @@ export const connectionDraft = z.object({
 export type ConnectionDraft = z.infer<typeof connectionDraft>
 export type ConnectionDraftInput = z.input<typeof connectionDraft>
 
-/** `none`: no secrets are needed. `saved`: encrypted by the OS. `session`: in memory until Swarmdeck exits. */
+/**
+ * Where a connection's passwords and passphrases are stored:
+ * - `none`: the connection needs no secrets.
+ * - `saved`: on disk, encrypted.
+ * - `session`: in memory until Swarmdeck exits.
+ * - `missing`: nowhere, so the user must enter them again.
+ */
 export const secretState = z.enum(['none', 'saved', 'session', 'missing'])
 export type SecretState = z.infer<typeof secretState>
 
@@ -168,22 +180,28 @@ export const linkVia = z.enum([
 ])
 export type LinkVia = z.infer<typeof linkVia>
 
-/** While the saved manager is unavailable, the connection uses another manager of the same swarm. */
+/**
+ * If the manager in the connection settings is unavailable, Swarmdeck connects to another manager of the same
+ * swarm.
+ */
 const failover = z.object({
-  /** The saved manager's hostname, or the connection name if that is unknown. */
+  /** The hostname of the configured manager. If the hostname is unknown, the connection name is used. */
   from: z.string(),
   /** Host name of the manager in use. */
   to: z.string(),
   /** Display text, such as `root@10.20.0.12`. */
   address: z.string(),
-  /** Whether Docker on the saved manager is responding. */
+  /** Whether Docker on the configured manager is responding. */
   answers: z.boolean(),
-  /** Why the saved manager is not used. Null if it has recovered and the connection is about to switch back. */
+  /**
+   * Why the configured manager is not in use. Null if it has recovered and the connection is about to switch
+   * back.
+   */
   error: appErrorData.nullable(),
 })
 export type Failover = z.infer<typeof failover>
 
-/** Another manager of the swarm that could not take over, and why. */
+/** A manager that Swarmdeck could not fail over to, and the reason. */
 const unusableManager = z.object({ nodeId: z.string(), name: z.string(), error: appErrorData })
 export type UnusableManager = z.infer<typeof unusableManager>
 
@@ -211,11 +229,14 @@ export const linkState = z.discriminatedUnion('state', [
     latencyMs: z.number().nullable(),
     engineVersion: z.string(),
     apiVersion: z.string(),
-    /** For a TLS connection, when the first of its certificates expires. */
+    /** For a TLS connection, the earliest expiration time of its certificates. */
     certificateUntil: z.iso.datetime().optional(),
     failover: failover.optional(),
   }),
-  /** The connection was lost and is retried automatically. The displayed data is as of `lastLiveAt`. */
+  /**
+   * The connection was lost and is retried automatically. The displayed data was last updated at
+   * `lastLiveAt`.
+   */
   z.object({
     state: z.literal('reconnecting'),
     since: z.iso.datetime(),
@@ -223,7 +244,7 @@ export const linkState = z.discriminatedUnion('state', [
     attempt: z.number().int(),
     nextTryAt: z.iso.datetime().nullable(),
     error: appErrorData,
-    /** Why each of the other managers could not be used. Set after failover has failed. */
+    /** If failover did not succeed, lists why each of the other managers could not be used. */
     others: z.array(unusableManager).optional(),
   }),
   /** `nextTryAt` is null if a retry cannot help, for example after a wrong password or a changed host key. */
@@ -233,7 +254,7 @@ export const linkState = z.discriminatedUnion('state', [
     lastLiveAt: z.iso.datetime().nullable(),
     nextTryAt: z.iso.datetime().nullable(),
     error: appErrorData,
-    /** See `reconnecting`. */
+    /** If failover did not succeed, lists why each of the other managers could not be used. */
     others: z.array(unusableManager).optional(),
   }),
 ])

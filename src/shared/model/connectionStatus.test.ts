@@ -63,7 +63,7 @@ test('an engine without a swarm is neither healthy nor failed', () => {
   expect(getClusterStatus(summary({ overall: null, problem: error('swarm.notManager') })).status).toBe('idle')
 })
 
-test('a locked manager is on hold, and a lost quorum is an error', () => {
+test('a locked manager has the status "hold", and a lost quorum is an error', () => {
   expect(getClusterStatus(summary({ overall: null, problem: error('swarm.locked') }))).toEqual({
     status: 'hold',
     word: 'Locked',

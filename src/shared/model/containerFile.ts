@@ -13,7 +13,7 @@ export const containerFile = z.object({
   owner: z.string(),
   /** The target of a link. Null for other kinds, or if unknown. */
   target: z.string().nullable(),
-  /** Whether it is a folder, or a link to one. */
+  /** True for a folder or a symbolic link to a folder. */
   opens: z.boolean(),
 })
 export type ContainerFile = z.infer<typeof containerFile>

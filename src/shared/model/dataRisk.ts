@@ -6,7 +6,10 @@ export const dataRisk = z.object({
   volumes: z.array(z.string()),
   text: z.string(),
   detail: z.string(),
-  /** The fix that pins the service to `node`. `from` and `to` are the constraints before and after the fix. */
+  /**
+   * A suggested fix that keeps the service on `node`. `from` and `to` are the service's placement constraints
+   * before and after the fix.
+   */
   pin: z.object({ node: z.string(), from: z.array(z.string()), to: z.array(z.string()) }).optional(),
 })
 export type DataRisk = z.infer<typeof dataRisk>

@@ -24,13 +24,13 @@ export const databaseStorage = z.object({
   /** The target of `mount`, or the path where a volume must be mounted. */
   mountAt: z.string(),
   /**
-   * A mount at a parent of the data folder. It receives no data, because an anonymous volume is mounted inside
-   * it.
+   * A mount that looks as if it holds the data, but does not. It is mounted at a parent of the data folder,
+   * and the data goes to an anonymous volume that is mounted inside it.
    */
   hiddenMount: dataMount.nullable(),
   /** If `mount` is null, explains why and names the path to mount. */
   whyNoMount: z.string().nullable(),
-  /** A path that exists only if the volume contains database files. Relative to the root of the volume at `mountAt`. */
+  /** A path that exists only if the volume contains database files. The path is relative to `mountAt`. */
   marker: z.string(),
 })
 export type DatabaseStorage = z.infer<typeof databaseStorage>

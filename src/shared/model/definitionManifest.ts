@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { fileProblem } from './backup.ts'
 
-/** Something that a rebuild needs and the backup does not have. */
+/** An item that is needed to rebuild the cluster but is not in the backup. */
 export const definitionGap = z.object({
   kind: z.enum(['data', 'mount', 'secret', 'image', 'credentials', 'files', 'other']).catch('other'),
   name: z.string(),
@@ -13,7 +13,10 @@ export const definitionGap = z.object({
 })
 export type DefinitionGap = z.infer<typeof definitionGap>
 
-/** Stored unencrypted next to each definition, so that listing does not need the passphrase. */
+/**
+ * Stored unencrypted next to each cluster definition, so that definitions can be listed without the
+ * passphrase.
+ */
 export const definitionManifest = z.object({
   /** The format of the definition. Definitions from newer releases are listed, but never read or pruned. */
   format: z.number().int(),
@@ -29,9 +32,12 @@ export const definitionManifest = z.object({
   serviceCount: z.number().int(),
   /** Whether the user agreed to save secret values. */
   secretValues: z.boolean(),
-  /** The number of gaps with the severity `missing` when the definition was saved. */
+  /** How many required items were missing from the backup when it was saved. */
   missingCount: z.number().int(),
-  /** The paths of the data backups' manifests and of the image archives. */
+  /**
+   * Paths at the backup destination. `backups` lists the manifests of the data backups, and `images` lists
+   * the image archives.
+   */
   backups: z.array(z.string()),
   images: z.array(z.string()),
   storedBytes: z.number(),

@@ -1,11 +1,12 @@
-// The exposure review: services and ports that outsiders may reach. It is separate from the cluster's health.
+// The exposure review lists services and ports that may be reachable from outside the cluster. Its results do
+// not affect the cluster's health status.
 import { z } from 'zod'
 import { action } from '../actions/index.ts'
 
 const named = z.object({ id: z.string(), name: z.string() })
 
 export const exposureFinding = z.object({
-  /** The kind, followed by `:` and the service ID if the finding is about a service. */
+  /** The value of `kind`. If the problem concerns a service, `:` and the service ID are appended. */
   id: z.string(),
   kind: z.enum([
     'dockerTcp',
@@ -37,7 +38,7 @@ export const exposureReview = z.object({
   checking: z.boolean(),
   /** The time of the oldest node check. */
   checkedAt: z.iso.datetime().nullable(),
-  /** Whether any node has the rules of `cluster.restrictPorts`. */
+  /** Whether any node has the firewall rules that `cluster.restrictPorts` installs. */
   hasPortRules: z.boolean(),
 })
 export type ExposureReview = z.infer<typeof exposureReview>

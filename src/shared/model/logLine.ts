@@ -11,7 +11,7 @@ export const logLine = z.object({
   taskId: z.string(),
   serviceId: z.string(),
   nodeId: z.string(),
-  /** Excludes the line ending. Lines are truncated at 1 MiB, which sets `cut`. */
+  /** The text without its line ending. A line longer than 1 MiB is truncated, and `cut` is then true. */
   text: z.string(),
   cut: z.boolean(),
 })
@@ -25,7 +25,9 @@ export const logItem = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('lines'), lines: z.array(logLine) }),
   /** The tasks in this stream, including stopped ones. Sent again when a task starts or stops. */
   z.object({ kind: z.literal('tasks'), tasks: z.array(task) }),
-  /** For example, that a node is unreachable and its lines are missing. */
+  /**
+   * A message about the stream itself, such as a warning that the lines of an unreachable node are missing.
+   */
   z.object({ kind: z.literal('note'), at: z.iso.datetime(), text: z.string() }),
   /** The log driver does not support reading. Includes an explanation and the Docker command that fixes it. */
   z.object({

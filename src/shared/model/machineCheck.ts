@@ -8,7 +8,7 @@ import { appErrorData } from '../errors.ts'
  */
 const keep = z.array(z.string()).optional()
 
-/** A fix for a finding on one server. It runs only at the user's request. */
+/** A fix for a problem on one server. It runs only at the user's request. */
 export const remedy = z.object({
   id: z.string(),
   machineId: z.string(),
@@ -26,9 +26,12 @@ export const remedy = z.object({
 })
 export type Remedy = z.infer<typeof remedy>
 
-/** `blocking` stops the setup, `warning` can be accepted, and `fine` means that the check passed. */
+/**
+ * The result of one check on a server. A `blocking` result stops the setup, a `warning` can be accepted, and
+ * `fine` means that the check passed.
+ */
 export const finding = z.object({
-  /** The check that produced this finding. Unique per server. */
+  /** Identifies the check. A server has at most one result for each check. */
   about: z.enum([
     'ssh',
     'hostKey',
@@ -59,7 +62,7 @@ export const finding = z.object({
   severity: z.enum(['blocking', 'warning', 'fine']),
   /** One clause, such as `The clock is 95 s ahead`. */
   text: z.string(),
-  /** One sentence on why it matters. Empty if the check passed. */
+  /** One sentence that explains why the problem matters. Empty if the check passed. */
   reason: z.string(),
   remedies: z.array(remedy),
   error: appErrorData.nullable(),
@@ -71,7 +74,10 @@ export const machineFacts = z.object({
   hostname: z.string(),
   login: z.string(),
   root: z.enum(['root', 'sudo', 'none']),
-  /** From os-release, such as `debian`, `12` and `Debian GNU/Linux 12 (bookworm)`. `like` is ID_LIKE. */
+  /**
+   * Values from /etc/os-release. For example, `id` is `debian`, `version` is `12`, and `name` is `Debian
+   * GNU/Linux 12 (bookworm)`. `like` holds ID_LIKE.
+   */
   os: z.object({ id: z.string(), version: z.string(), name: z.string(), like: z.array(z.string()) }),
   kernel: z.string(),
   architecture: z.string(),
@@ -116,7 +122,7 @@ export const machineFacts = z.object({
   }),
   /** The packet filter in use, as far as the SSH user can detect it. */
   firewall: z.enum(['ufw', 'firewalld', 'nft', 'iptables', 'none', 'unknown']),
-  /** True if Swarmdeck's rules restrict the swarm ports. */
+  /** True if Swarmdeck's firewall rules restrict the swarm ports on this server. */
   hasPortRules: z.boolean().optional(),
   /** Which of the relevant tools are installed, such as bash, python3, nc and tar. */
   tools: z.array(z.string()),
@@ -158,7 +164,7 @@ export const reachProbe = z.object({
 })
 export type ReachProbe = z.infer<typeof reachProbe>
 
-/** A remedy that was run. */
+/** The progress and result of applying a fix to a server. */
 export const remedyRun = z.object({
   id: z.string(),
   machineId: z.string(),

@@ -113,7 +113,10 @@ export const metricsHistory = z.object({
   }),
   /** Changes made during this period, such as `Update to shop/web:4.12`. */
   marks: z.array(z.object({ at: z.number(), text: z.string() })),
-  /** A service's unexpected task exits. `number` is the cumulative count. For a long crash loop, one exit per hour is listed. */
+  /**
+   * A service's unexpected task exits. Each entry's `number` is the total number of exits up to that point.
+   * For a long crash loop, only one exit per hour is listed.
+   */
   exits: z.object({
     /** The number of exits before those in `list`. */
     before: z.number().int(),

@@ -16,7 +16,10 @@ export type NetworkNode = z.infer<typeof networkNode>
 export const brokenRoute = reachProbe.extend({
   /** The firewall rule's location, such as `node3, table inet filter, chain input`. Empty if none was found. */
   place: z.string(),
-  /** Consecutive failed tests. A problem is reported only after two, because a single failure may be transient. */
+  /**
+   * The number of consecutive failed tests. A problem is reported only after two failures, because a single
+   * failure may be transient.
+   */
   tests: z.number().int(),
   since: z.iso.datetime(),
 })
@@ -30,11 +33,15 @@ export const networkTest = z.object({
   probes: z.number().int(),
   nodes: z.array(networkNode),
   /**
-   * A matrix for each port, in row-major order with one character per pair of nodes: `o` open, `x` blocked, `?`
-   * could not be tested, `-` not tested. It is compact because a large swarm has thousands of pairs.
+   * The results for each port, as a matrix with a row for each sending node and a column for each receiving
+   * node. A large swarm has thousands of node pairs, so the matrix is stored row by row in a string. Each
+   * character is `o` (open), `x` (blocked), `?` (could not be tested) or `-` (not tested).
    */
   ways: z.partialRecord(reachPort, z.string()),
-  /** Connect times in milliseconds, ordered like the `ways` matrix. Null for an untested pair. Empty before the first manual test. */
+  /**
+   * The connection time in milliseconds for each pair of nodes, in the same order as `ways`. A value is null
+   * if the pair was not tested. The list is empty until the user runs a test manually.
+   */
   latencies: z.array(z.number().nullable()),
   broken: z.array(brokenRoute),
 })
@@ -90,7 +97,10 @@ export function getRouteState(
   return letter === 'o' || letter === 'x' || letter === '?' ? letters[letter] : 'waiting'
 }
 
-/** Counts the ordered node pairs that were tested, and those with at least one blocked port. */
+/**
+ * Counts how many directions (from one node to another) were tested, and how many of them have a blocked
+ * port.
+ */
 export function countDirections(test: Pick<NetworkTest, 'ways' | 'broken'>): {
   tried: number
   broken: number

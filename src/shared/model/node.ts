@@ -7,7 +7,9 @@ export type Availability = z.infer<typeof availability>
 
 export const swarmNode = z.object({
   id: z.string(),
-  /** Object version (Version.Index), sent back on update. */
+  /**
+   * Docker's object version (Version.Index). An update must include it, so that Docker can detect conflicts.
+   */
   version: z.number().int(),
   hostname: z.string(),
   role: z.enum(['manager', 'worker']),
@@ -26,7 +28,7 @@ export const swarmNode = z.object({
   engineVersion: z.string(),
   os: z.string(),
   architecture: z.string(),
-  /** One core is 10^9. */
+  /** The node's CPU capacity. One core is 10^9 nanoCPUs. */
   nanoCpus: z.number(),
   memoryBytes: z.number(),
   /** Generic resources by kind, such as `{ gpu: 2 }`. */

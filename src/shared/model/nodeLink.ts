@@ -4,10 +4,11 @@ import { appErrorData } from '../errors.ts'
 import { endpoint, authPrompt, withoutSecrets } from './connection.ts'
 
 /**
- * - `connection`: the cluster connection already goes to this node.
- * - `direct`: the node's address, with the cluster connection's SSH credentials.
+ * How Swarmdeck connects to a node:
+ * - `connection`: reuses the cluster connection, which already goes to this node.
+ * - `direct`: connects to the node's address with the cluster connection's SSH credentials.
  * - `throughManager`: like `direct`, with the connected manager as an additional jump host.
- * - `own`: a custom endpoint from the user or from setup.
+ * - `own`: uses a custom endpoint that the user or the swarm setup saved.
  */
 export const nodeRoute = z.enum(['connection', 'direct', 'throughManager', 'own'])
 export type NodeRoute = z.infer<typeof nodeRoute>
@@ -26,7 +27,10 @@ export const nodeLinkState = z.discriminatedUnion('state', [
     /** Whether commands can run as root on the node: directly, with sudo, or not at all. */
     root: z.enum(['root', 'sudo', 'none']),
   }),
-  /** The error code is `nodeLink.none` if there is no route to try, as with a TLS connection. */
+  /**
+   * The error code is `nodeLink.none` if Swarmdeck has no way to connect to the node, for example because the
+   * cluster is connected over TLS.
+   */
   z.object({ state: z.literal('failed'), testedAt: z.iso.datetime(), error: appErrorData }),
 ])
 export type NodeLinkState = z.infer<typeof nodeLinkState>
@@ -34,11 +38,11 @@ export type NodeLinkState = z.infer<typeof nodeLinkState>
 export const nodeLink = z.object({
   nodeId: z.string(),
   hostname: z.string(),
-  /** The route that last worked, or the first one to try. Null if there is none. */
+  /** The connection method that last worked, or the first method to try. Null if no method is available. */
   way: nodeRoute.nullable(),
   /** Display text, such as `root@10.20.0.12 through root@10.20.0.11`. */
   address: z.string(),
-  /** The custom endpoint, without secrets, for editing. */
+  /** The node's custom connection settings, for the edit form. Passwords and passphrases are removed. */
   own: endpoint.transform(withoutSecrets).nullable(),
   state: nodeLinkState,
 })
@@ -71,7 +75,10 @@ export const nodeMachine = z.object({
   /** The file system that holds Docker's root directory. */
   disk: z.object({ totalBytes: z.number(), freeBytes: z.number() }).nullable(),
   uptimeSeconds: z.number().nullable(),
-  /** The node's clock minus this computer's, accurate to half the round-trip time. */
+  /**
+   * How far the node's clock is ahead of this computer's clock. The error is at most half the round-trip
+   * time.
+   */
   clockOffsetMs: z.number().nullable(),
   containers: z.object({ running: z.number().int(), total: z.number().int() }).nullable(),
   notes: z.array(z.string()),

@@ -28,7 +28,7 @@ export const serviceRelocation = z.object({
    * - `finishes`: they belong to a job and keep running on this node.
    */
   fate: z.enum(['moves', 'partly', 'nowhere', 'ends', 'finishes']),
-  /** Hostnames of the eligible nodes, starting with those that have capacity. */
+  /** The hostnames of the nodes that the tasks may move to. Nodes with spare capacity come first. */
   to: z.array(z.string()),
   /** Why some tasks cannot move, or which data is left behind. May be empty. */
   note: z.string(),
@@ -54,13 +54,19 @@ export const actionPreview = z.object({
   note: z.string().nullable(),
   /** For a drain, where each service's tasks go. */
   places: z.array(serviceRelocation).optional(),
-  /** For a settings change, a summary (`3 fields change; 6 tasks restart one at a time`) and each field. */
+  /**
+   * Set if the action changes settings. Contains the changed fields and a summary, such as `3 fields change;
+   * 6 tasks restart one at a time`.
+   */
   settings: z.object({ headline: z.string(), detail: z.string(), changed: z.array(planField) }).optional(),
   /** Set if the same change can be written to the stack file. */
   stackFile: z.object({ path: z.string(), now: z.string(), after: z.string() }).optional(),
-  /** The risks of running this action from an automation rule. Each risk comes with an action that removes it. */
+  /**
+   * The risks of running this action from an automation rule. Each entry includes an action that fixes the
+   * risk.
+   */
   unattended: z.array(z.object({ text: z.string(), action })).optional(),
-  /** Services that would or may be separated from their data. */
+  /** Services that could lose access to their volume data. */
   dataRisks: z.array(dataRisk).optional(),
   asOf: z.iso.datetime(),
 })
@@ -87,7 +93,10 @@ export const operationState = z.enum([
 ])
 export type OperationState = z.infer<typeof operationState>
 
-/** The result of a command in one task. Only users who may open a terminal see it, because the output can contain secrets. */
+/**
+ * The result of running a command in one task. The output can contain secrets, so it is shown only to users
+ * who may open a terminal.
+ */
 export const commandResult = z.object({
   serviceName: z.string(),
   task: z.string(),
@@ -104,13 +113,19 @@ export const operationStep = z.object({
   title: z.string(),
   state: z.enum(['waiting', 'running', 'done', 'failed', 'skipped']),
   detail: z.string(),
-  /** True while a running step only waits for a change that Docker has accepted. */
+  /**
+   * True if Docker has accepted the step's change, and the step is only waiting for the change to take
+   * effect.
+   */
   accepted: z.boolean().optional(),
   result: commandResult.optional(),
 })
 export type OperationStep = z.infer<typeof operationStep>
 
-/** A running or finished action, as shown in the operations tray. The main process stores it, so it survives page reloads. */
+/**
+ * A running or finished action, as shown in the operations tray. The main process stores operations, so they
+ * survive page reloads.
+ */
 export const operation = z.object({
   id: z.string(),
   connectionId: z.string(),
@@ -138,7 +153,7 @@ export const operation = z.object({
   /** The current activity or the outcome, in one clause. */
   detail: z.string(),
   error: appErrorData.nullable(),
-  /** If the operation ran a job, the job's exit code. For a deploy, it is set only if a job failed. */
+  /** The exit code of the job that the operation ran, if any. A deploy sets it only if a job failed. */
   exitCode: z.number().int().optional(),
   startedAt: z.iso.datetime(),
   endedAt: z.iso.datetime().nullable(),
@@ -158,7 +173,9 @@ export const commandResults = ({ steps }: Pick<Operation, 'steps'>): CommandResu
 
 const MAX_STORED_OUTPUT_LENGTH = 16_384
 
-/** Shortens the output for the run history, which keeps 100 runs of each rule. */
+/**
+ * Truncates command output before it is stored, because the history keeps 100 runs of each automation rule.
+ */
 export function storedResults(results: readonly CommandResult[]): CommandResult[] {
   const maxLength = Math.ceil(MAX_STORED_OUTPUT_LENGTH / results.length)
   return results.map((result) =>

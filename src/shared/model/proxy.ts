@@ -11,14 +11,20 @@ export const domainName = z
   )
 
 export const proxySettings = z.object({
-  /** The hostname of the manager that runs Traefik. Domains point to it, and it stores the certificates. */
+  /**
+   * The hostname of the manager that runs Traefik and stores its certificates. The DNS records of the apps
+   * must point to this manager.
+   */
   node: z
     .string()
     .trim()
     .regex(/^[\w.-]+$/, 'Choose a manager.'),
-  /** For the Let’s Encrypt account. */
+  /** The email address for the Let’s Encrypt account. */
   email: z.email('Enter an email address, such as ops@example.com.').max(254),
-  /** Uses Let’s Encrypt's test certificates, which browsers reject but which have much higher rate limits. */
+  /**
+   * Uses the Let’s Encrypt staging environment. Its rate limits are much higher, but browsers reject its
+   * certificates.
+   */
   staging: z.boolean().default(true),
   /** Redirects HTTP to HTTPS. */
   redirect: z.boolean().default(true),

@@ -43,7 +43,10 @@ export const registrySecret = z.union([
 export type RegistrySecret = z.infer<typeof registrySecret>
 
 export const registryLogin = z.object({
-  /** For example, `docker.io`. Empty for a global credential helper that could not list its registries. */
+  /**
+   * The registry, such as `docker.io`. Empty if this entry stands for a global credential helper that could
+   * not list its registries.
+   */
   server: z.string(),
   /** Empty if only the credential helper knows it. */
   username: z.string(),
@@ -51,11 +54,16 @@ export const registryLogin = z.object({
   source: z.enum(['saved', 'dockerConfig', 'helper']),
   /** The helper's name, or the path of config.json. */
   from: z.string(),
-  /** `saved`: encrypted in the data folder. `session`: lost on exit. `missing`: can no longer be decrypted. */
+  /**
+   * How the password is stored:
+   * - `saved`: encrypted in the data folder.
+   * - `session`: in memory until Swarmdeck exits.
+   * - `missing`: it was saved, but can no longer be decrypted.
+   */
   kept: z.enum(['saved', 'session', 'missing']).nullable(),
   /** True if other credentials for the same registry take precedence. */
   shadowed: z.boolean(),
-  /** Why the credential helper failed, as a clause. Null if it did not. */
+  /** Why the credential helper failed, as a sentence fragment. Null if there was no failure. */
   trouble: z.string().nullable(),
   addedAt: z.string().nullable(),
 })

@@ -19,7 +19,9 @@ export const publishedPort = z.object({
 })
 export type PublishedPort = z.infer<typeof publishedPort>
 
-/** A task's requirements for a node, apart from constraints and host ports. */
+/**
+ * What a node must provide to run a task, apart from matching its constraints and having its host ports free.
+ */
 export const taskNeeds = z.object({
   /** Reserved CPU (one core is 10^9) and memory. */
   nanoCpus: z.number(),
@@ -28,7 +30,10 @@ export const taskNeeds = z.object({
   generic: z.record(z.string(), z.number()),
   /** The maximum number of replicas per node. 0 means no limit. */
   maxPerNode: z.number().int(),
-  /** The image's platforms, such as `linux/amd64`. An empty list, OS or architecture matches any node. */
+  /**
+   * The image's platforms, such as `linux/amd64`. An empty list matches any node. Within an entry, an empty
+   * OS or architecture acts as a wildcard.
+   */
   platforms: z.array(z.string()),
   /** Required volume and log plugins, such as `rexray`. */
   plugins: z.array(z.object({ type: z.enum(['Volume', 'Log']), name: z.string() })),
@@ -41,7 +46,10 @@ export const serviceData = z.object({
   written: z.array(z.string()),
   /** Named volumes on the node's own disk: their data does not move with a task. */
   localVolumes: z.array(z.string()),
-  /** Writable host paths. They must exist on any node that runs a task, and their data does not move with it. */
+  /**
+   * Writable host paths. Each path must exist on every node that runs a task. The data stays behind if a task
+   * moves to another node.
+   */
   hostPaths: z.array(z.string()),
   /** Volumes that the service spec defines as NFS or CIFS shares, including read-only ones. Absent if there are none. */
   shares: z.array(z.string()).optional(),
@@ -52,7 +60,9 @@ export type ServiceData = z.infer<typeof serviceData>
 export const volumeNames = ({ localVolumes, shares }: ServiceData): readonly string[] =>
   shares === undefined ? localVolumes : [...localVolumes, ...shares]
 
-/** Whether to offer `service.move`. Its preview makes the remaining checks. */
+/**
+ * Whether the UI offers to move the service with its data. The preview of `service.move` runs further checks.
+ */
 export const hasMovableData = ({ mode, data }: Service): boolean =>
   mode.kind === 'replicated' && data.localVolumes.length > 0
 
@@ -68,12 +78,18 @@ export const updateState = z.enum([
 ])
 export type UpdateState = z.infer<typeof updateState>
 
-/** A task that started on another node without its local volume data, because its original node is down. */
+/**
+ * A task that was rescheduled because its node went down. The data in its local volumes is still on the old
+ * node.
+ */
 export const withoutData = z.object({
   /** The IDs of the task and of the node that has the data. */
   task: z.string(),
   node: z.string(),
-  /** True if no earlier task ran on the new node, so the volumes were empty. Otherwise they contain old data. */
+  /**
+   * True if the volumes on the new node were empty. False if they contain outdated data from an earlier task
+   * on that node.
+   */
   empty: z.boolean(),
 })
 export type WithoutData = z.infer<typeof withoutData>
@@ -106,7 +122,9 @@ export type ServiceHealth = z.infer<typeof serviceHealth>
 export const crashLoop = z.object({
   /** Restarts since the loop began. */
   restarts: z.number().int(),
-  /** True if `restarts` is only a lower bound, because Swarm keeps a limited task history. */
+  /**
+   * True if there may have been more restarts than `restarts` shows. Swarm keeps only a limited task history.
+   */
   atLeast: z.boolean(),
   /** ISO time of the first exit. */
   since: z.string(),
@@ -126,7 +144,10 @@ export const service = z.object({
   mode: serviceMode,
   /** The restart condition. */
   restart: z.enum(['any', 'on-failure', 'none']),
-  /** Counts each replica once, and excludes tasks on nodes that are down. */
+  /**
+   * The number of running replicas. A replica with several running tasks counts once, and tasks on nodes that
+   * are down do not count.
+   */
   running: z.number().int(),
   desired: z.number().int(),
   completed: z.number().int(),
@@ -153,14 +174,20 @@ export const service = z.object({
   /** The per-task limit in nanoCPUs (one core is 10^9). 0 means no limit. */
   cpuLimit: z.number(),
   data: serviceData,
-  /** Only on services that run a database. */
+  /** Set only if the service runs a database. */
   database: databaseStorage.optional(),
-  /** Only on Traefik: the TCP entry points in its arguments or variables, with their container ports. */
+  /**
+   * Set only for Traefik. Lists the TCP entry points that its arguments or environment variables define, with
+   * their container ports.
+   */
   entryPoints: z
     .array(z.object({ name: z.string(), port: z.number(), hasTls: z.boolean(), isDefault: z.boolean() }))
     .optional(),
   mountsDockerSocket: z.boolean().optional(),
-  /** The names of password variables that the image could read from a secret instead. */
+  /**
+   * The names of environment variables that hold a plain-text password, although the image could read that
+   * password from a secret.
+   */
   plainPasswords: z.array(z.string()).optional(),
   withoutData: z.array(withoutData),
   /** How long a new task may take to pass its health check. 0 if there is no check. */
@@ -179,7 +206,7 @@ export const service = z.object({
       plain: z.string(),
       engine: z.string().nullable(),
       remedy: z.string().optional(),
-      /** Set for a job that failed and that Docker does not start again. */
+      /** True if the service is a failed job that Docker will not retry. */
       final: z.boolean().optional(),
     })
     .nullable(),
@@ -192,8 +219,8 @@ export const isJob = (service: Pick<Service, 'mode'>): boolean =>
   service.mode.kind === 'replicated-job' || service.mode.kind === 'global-job'
 
 /**
- * Marks a service that Swarmdeck has run as a job. Before its first run, such a service is recognized by having
- * 0 replicas. That run changes the replica count, so this label is needed afterward.
+ * Marks a regular service that Swarmdeck has run as a job. Swarmdeck first recognizes such a service by its
+ * replica count of 0. The first run raises that count, so this label identifies the service from then on.
  */
 export const RUN_ONCE_LABEL = 'swarmdeck.run-once'
 

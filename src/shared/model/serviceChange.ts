@@ -46,7 +46,10 @@ export const mountSetting = z.object({
   readOnly: z.boolean().default(false),
   /** Applies only to tmpfs. */
   sizeBytes: nonNegativeInt.nullable().default(null),
-  /** For an edited mount, its target before the edit. Used to find and preserve the mount's other options. */
+  /**
+   * If an existing mount was edited, its target path before the edit. Swarmdeck uses this path to find the
+   * original mount and preserve its other options.
+   */
   was: name.optional(),
 })
 export type MountSetting = z.infer<typeof mountSetting>
@@ -54,7 +57,7 @@ export type MountSetting = z.infer<typeof mountSetting>
 /** A secret or config as a file in the container. */
 export const fileSetting = z.object({
   name,
-  /** The path, or for secrets the name within /run/secrets. */
+  /** The file's path in the container. For a secret, this can also be a file name within /run/secrets. */
   target: name,
   uid: z.string().max(32).default('0'),
   gid: z.string().max(32).default('0'),
@@ -70,7 +73,7 @@ const pair = changeSchema(['env', 'labels', 'containerLabels'], text).extend({
   name: z.string().min(1).max(512),
 })
 
-/** The change schema for all fields of one kind in the settings table. */
+/** Builds one schema for changes to all settings of the same kind, such as all durations. */
 const single = <K extends KindName>(kind: K) =>
   changeSchema(fieldsOf(kind), settingKinds[kind].schema as (typeof settingKinds)[K]['schema'])
 

@@ -31,7 +31,10 @@ export const replicaCount = z
   .min(0, 'Replicas cannot be negative.')
   .max(1_000_000, 'The maximum is 1,000,000 replicas.')
 
-/** `node.labels.disk==ssd`, `node.role!=manager`: the form swarmkit accepts (constraint.Parse). */
+/**
+ * A placement constraint in the syntax that SwarmKit accepts (constraint.Parse), such as
+ * `node.labels.disk==ssd` or `node.role!=manager`.
+ */
 export const constraint = z
   .string()
   .trim()
@@ -67,14 +70,13 @@ export const containerPath = z
 const nanoseconds = z.number().int().min(0)
 
 export const updatePolicy = z.object({
-  /** 0 = all at once. */
+  /** How many tasks are updated at a time. 0 updates all tasks at once. */
   parallelism: z.number().int('Enter a whole number.').min(0, 'Enter 0 or more.').max(10_000),
   delayNs: nanoseconds,
   order: z.enum(['stop-first', 'start-first']),
   onFailure: z.enum(['pause', 'continue', 'rollback']),
   /** How long a task is watched for failure after it starts. */
   monitorNs: nanoseconds,
-  /** 0 to 1. */
   maxFailureRatio: z.number().min(0, 'Enter a ratio from 0 to 1.').max(1, 'Enter a ratio from 0 to 1.'),
 })
 export type UpdatePolicy = z.infer<typeof updatePolicy>
@@ -142,7 +144,7 @@ export const serviceDraft = z
     /** Names or ids of swarm-scoped networks. */
     networks: z.array(z.string().trim().min(1)).default([]),
     constraints: z.array(constraint).default([]),
-    /** 0 = no limit. */
+    /** The maximum number of replicas per node. 0 means no limit. */
     maxPerNode: z.number().int().min(0).default(0),
     limits: z
       .object({

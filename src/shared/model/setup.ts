@@ -1,4 +1,4 @@
-// A setup: the servers to add, their check results, the planned steps and the progress.
+// The state of a swarm setup: the servers to add, their check results, the planned steps and the progress.
 import { z } from 'zod'
 import { appErrorData } from '../errors.ts'
 import { machineCheck, reachProbe } from './machineCheck.ts'
@@ -28,10 +28,13 @@ export const repair = z.object({
 export type Repair = z.infer<typeof repair>
 
 export const restrictRemedyId = 'firewall.restrict'
-/** Unlike other fixes, this fix runs after the servers have joined, because it needs the network test. */
+/**
+ * Whether a fix restricts the swarm ports. That fix needs the network test, so it runs after the servers have
+ * joined. All other fixes run before they join.
+ */
 export const isPortRestriction = ({ id }: Pick<Repair, 'id'>): boolean => id.endsWith(`/${restrictRemedyId}`)
 
-/** A planned step. The operation lists it under the same title. */
+/** A step that the setup will perform. The running operation shows the step under the same title. */
 export const setupStep = z.object({
   /** Null if the step applies to the whole swarm. */
   machineId: z.string().nullable(),
@@ -51,7 +54,7 @@ export const setup = z.object({
   id: z.string(),
   /** `new` creates a swarm. `join` adds servers to the swarm of `connectionId`. */
   kind: z.enum(['new', 'join']),
-  /** The connection of the swarm to join. For a new swarm, the connection that is saved once the setup starts. */
+  /** The ID of the swarm's connection. For a new swarm, the connection is created after the setup starts. */
   connectionId: z.string().nullable(),
   createdAt: z.iso.datetime(),
   updatedAt: z.iso.datetime(),
@@ -63,16 +66,22 @@ export const setup = z.object({
   secretsMissing: z.array(z.string()),
   checks: z.array(machineCheck),
   reach: z.array(reachProbe),
-  /** The recommended managers, in order, with an explanation, such as why a swarm should not have exactly two. */
+  /**
+   * The servers that are recommended as managers, in order. `text` explains the recommendation, for example
+   * why a swarm should not have exactly two managers.
+   */
   recommendation: z.object({ managers: z.array(z.string()), text: z.string() }),
   /** Each server's last known hostname, and its chosen or recommended advertise address. */
   places: z.record(z.string(), z.object({ name: z.string().nullable(), address: z.string().nullable() })),
   /** The chosen or recommended address pools of a new swarm. Empty means Docker's default. */
   addressPools: z.array(z.string()).optional(),
   repairs: z.array(repair),
-  /** The steps that a run would take, excluding repairs. Empty until they are known. */
+  /** The steps that the setup will perform, not including `repairs`. Empty until the steps are known. */
   steps: z.array(setupStep),
-  /** Why the setup cannot run, or null if it can. `details.machineId` and `field` identify the server and setting at fault. */
+  /**
+   * Why the setup cannot run yet, or null if it is ready. In the error, `details.machineId` identifies the
+   * server and `field` identifies the setting.
+   */
   notReady: appErrorData.nullable(),
   /** Servers that have already joined the swarm, and so cannot be removed from the setup. */
   inside: z.array(z.string()),

@@ -16,7 +16,12 @@ export const sharedLogin = z.object({
 })
 export type SharedLogin = z.infer<typeof sharedLogin>
 
-/** A server to add. `shared` uses the shared credentials, `own` has its own endpoint, `local` is this computer. */
+/**
+ * A server to add. `way.kind` determines how Swarmdeck connects to it:
+ * - `shared`: over SSH, with the credentials that the servers share.
+ * - `own`: over SSH, with separate settings for this server.
+ * - `local`: through the Docker socket on this computer.
+ */
 export const setupMachine = z.object({
   id: z.string().min(1).max(64),
   way: z.discriminatedUnion('kind', [
@@ -92,14 +97,20 @@ export const setupChoices = z.object({
   name: z.string().trim().min(1, 'Give the swarm a name.').max(60, 'The name must be at most 60 characters.'),
   shared: sharedLogin,
   machines: z.array(setupMachine).max(200, 'You can add at most 200 servers at once.'),
-  /** Keyed by server ID. A server without a plan gets the recommended one. */
+  /**
+   * The role and advertise address of each server, by server ID. A server that is not listed gets the
+   * recommended values.
+   */
   plans: z.record(z.string(), machinePlan),
   options: swarmOptions,
   /** The image for the network test. It needs sh, nc and httpd. Null skips the test. */
   verifyImage: image.nullable().default(defaultVerifyImage),
   /** Whether to apply each repair, by ID. Repairs that are not listed are applied if possible. */
   repairs: z.record(z.string().max(200), z.boolean()).default({}),
-  /** Blocked routes that the user has chosen to ignore, as `machineId/about`. */
+  /**
+   * Connectivity problems that the user has chosen to ignore. Each entry is a server ID and the name of a
+   * check, joined with `/`.
+   */
   accepted: z.array(z.string().max(200)).max(5000),
 })
 export type SetupChoices = z.infer<typeof setupChoices>

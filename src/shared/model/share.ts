@@ -30,7 +30,7 @@ export const nfsShare = z.object({
     .min(1, 'Enter the exported path.')
     .max(1000)
     .regex(/^\//, 'The export path must start with /.'),
-  /** `auto` means NFSv4, which most servers support, because Docker does not negotiate the version. */
+  /** Docker does not negotiate the NFS version, so `auto` selects NFSv4, which most servers support. */
   version: z
     .enum(['auto', ...nfsVersions])
     .default('auto')
@@ -49,7 +49,10 @@ export const cifsShare = z.object({
     .min(1, 'Enter the share’s name.')
     .max(255)
     .transform((name) => name.replace(/^\/+/, '')),
-  /** Empty for guest access. `ACME\web` also sets the domain if `domain` is empty. */
+  /**
+   * The username, or empty for guest access. A name such as `ACME\web` also sets the domain if `domain` is
+   * empty.
+   */
   user: z.string().trim().max(255).default(''),
   domain: z.string().trim().max(255).default(''),
   version: z.enum(['auto', ...cifsVersions]).default('auto'),
@@ -111,7 +114,7 @@ export const shareTestLine = z.object({
   state: z.enum(['waiting', 'running', 'done']),
   /** Null until the test is done. */
   outcome: mountOutcome.nullable(),
-  /** One sentence, without the final period. */
+  /** The result in plain language, as one sentence without the final period. */
   plain: z.string(),
   /** The original message from Docker or the system, with passwords removed. */
   engine: z.string().nullable(),
@@ -171,7 +174,10 @@ export type MountedShare = z.infer<typeof mountedShare>
 type ShareSpace = Pick<MountedShare, 'totalBytes' | 'freeBytes'>
 
 const NEARLY_FULL_PERCENT = 90
-/** A share with this much free space is never reported as nearly full, whatever percentage is used. */
+/**
+ * A share with at least this much free space is never reported as nearly full, regardless of the percentage
+ * in use.
+ */
 const PLENTY_FREE_BYTES = 100 * 1024 ** 3
 
 export const usedPercent = ({ totalBytes, freeBytes }: ShareSpace): number =>

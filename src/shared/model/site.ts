@@ -3,7 +3,10 @@ import { z } from 'zod'
 import { siteCheck } from './app.ts'
 
 export const monitoredSite = siteCheck.omit({ status: true }).extend({
-  /** Has no credentials and no query string. Empty if the label's URL is invalid. */
+  /**
+   * The checked URL, without credentials or a query string. Empty if the URL comes from a service label and
+   * is invalid.
+   */
   url: z.string(),
   serviceId: z.string(),
   service: z.string(),

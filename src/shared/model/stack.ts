@@ -37,14 +37,17 @@ const gitOrigin = gitLocation.extend({
   commit: z.string().max(64),
   /** When the files were read from the repository. A rollback keeps the old time. */
   readAt: z.iso.datetime().optional(),
-  /** The digest of the Compose files as committed. Used to detect local edits, even if the commit no longer exists. */
+  /**
+   * A digest of the Compose files as they were committed. It lets Swarmdeck detect local edits, even if the
+   * commit no longer exists.
+   */
   composeDigest: z.string().max(64).optional(),
 })
 export type GitOrigin = z.infer<typeof gitOrigin>
 
 /**
- * Returns the Git origin that the stack tracks: the most recently fetched one. A rollback does not change it.
- * Undefined if the newest revision is not from Git.
+ * Returns the repository and commit that were most recently fetched for a stack. A rollback fetches nothing,
+ * so it does not change the result. Returns undefined if the newest revision is not from Git.
  * @param revisions newest first
  */
 export function lastReadFromGit(
@@ -55,12 +58,12 @@ export function lastReadFromGit(
   const readAt = (origin: GitOrigin): string => origin.readAt ?? ''
   const latest = origins.reduce((found, each) => (readAt(each) > readAt(found) ? each : found))
   if (latest.readAt !== undefined) return latest
-  // Older releases did not record `readAt`. Treat a revision as a rollback, and skip it, if an older revision
-  // has the same commit.
+  // Older releases did not record `readAt`, so use the newest revision that is not a rollback. A revision
+  // counts as a rollback if an older revision has the same commit.
   return origins.find(({ commit }, at) => origins.slice(at + 1).every((older) => older.commit !== commit))
 }
 
-/** The complete input for loading a stack. The loader reads nothing else. */
+/** Everything that is needed to load a stack. No other files or environment variables are read. */
 export const stackSource = z.object({
   /** Compose files, `.env`, and the files for env_file, configs and secrets. Secret files are never stored. */
   files: z.array(stackFile).min(1).max(500),
@@ -72,7 +75,10 @@ export const stackSource = z.object({
   readsDotEnv: z.boolean().optional(),
   /** The active profiles. Services in other profiles are excluded. */
   profiles: z.array(z.string()).default([]),
-  /** If true, `profiles` filters the services on load, as in `docker compose`. Otherwise a file with profiles must first be adapted for Swarm. */
+  /**
+   * If true, only the services in the active `profiles` are loaded, as with `docker compose`. Otherwise, a
+   * file that uses profiles must first be adapted for Swarm.
+   */
   choosesProfiles: z.boolean().optional(),
   /** Paths of secret files that are left out of `files`. The secrets already deployed from them stay unchanged. */
   kept: z.array(filePath).max(500).optional(),
@@ -81,8 +87,8 @@ export const stackSource = z.object({
   /** Names of variables that are not inherited from the revision in `variablesOf`. */
   withoutVariables: z.array(z.string()).max(1000).optional(),
   /**
-   * The local folder that the files came from, and the home folder. They provide PWD and HOME. As in the Docker
-   * CLI, relative bind mounts resolve against `folder`.
+   * The local folder that the files came from, and the user's home folder. These paths become the variables
+   * PWD and HOME. As in the Docker CLI, relative bind mounts are resolved against `folder`.
    */
   origin: z.object({ folder: z.string().max(4096), home: z.string().max(4096) }).optional(),
   /** The repository and commit that the files came from. */
@@ -96,7 +102,10 @@ export const stackSource = z.object({
       version: z.string().max(100),
       digest: z.string().max(64),
       answers: templateAnswers,
-      /** The generated Compose file and digests of the other files, for detecting later edits. */
+      /**
+       * `compose` is the generated Compose file, and `files` has the digests of the other generated files.
+       * Both are used to detect later edits.
+       */
       compose: z.string().max(8_000_000),
       files: z.record(z.string(), z.string()),
     })
@@ -165,7 +174,13 @@ export const adaptation = z.object({
   /** Null if the change applies to the file as a whole. */
   service: z.string().nullable(),
   key: z.string(),
-  /** `changed`: rewritten. `dropped`: ignored by Swarm. `refused`: unsupported. `asked`: the user must choose. */
+  /**
+   * What happens to the Compose key:
+   * - `changed`: it is rewritten.
+   * - `dropped`: Swarm ignores it.
+   * - `refused`: Swarm does not support it.
+   * - `asked`: the user must choose how to adapt it.
+   */
   effect: z.enum(['changed', 'dropped', 'refused', 'asked']),
   /** For example, `build becomes the image registry.lab:5000/shop_web:1`. */
   title: z.string(),
@@ -175,7 +190,7 @@ export const adaptation = z.object({
   /** Whether the change is applied. If false, the key stays unchanged. */
   on: z.boolean(),
   switchable: z.boolean(),
-  /** The alternatives, if there are several. For volumes, they are local, NFS and CIFS. */
+  /** The alternatives that the user can choose from, such as local, NFS or CIFS storage for a volume. */
   ways: z.array(z.object({ id: z.string(), label: z.string() })),
   way: z.string().nullable(),
   /** Input for the selected alternative, such as an image name. */
@@ -221,14 +236,23 @@ export const planField = z.object({
 })
 export type PlanField = z.infer<typeof planField>
 
-/** A volume's state on each node that already has the volume or can run a task that mounts it. */
+/**
+ * The state of a volume on each relevant node. A node is listed if it already has the volume, or if it can
+ * run a task that mounts the volume.
+ */
 export const planVolume = z.object({
-  /** The driver and options in the files, such as `type: nfs`, without passwords. Null for an external volume. */
+  /**
+   * The driver and options that the stack files request, such as `type: nfs`. Passwords are removed. Null for
+   * an external volume.
+   */
   asked: z.record(z.string(), z.string()).nullable(),
   nodes: z.array(
     z.object({
       hostname: z.string(),
-      /** `differs`: the volume exists with different options, which a deploy does not change. `unread`: the node was unreachable. */
+      /**
+       * - `differs`: the volume exists with different options. A deploy does not change them.
+       * - `unread`: the node was unreachable.
+       */
       state: z.enum(['there', 'differs', 'absent', 'unread']),
       options: z.record(z.string(), z.string()),
       /** The option keys that differ. Can include `password`, even though `options` omits it. */
@@ -247,12 +271,12 @@ export const planItem = z.object({
   verb: z.enum(['create', 'update', 'replace', 'leave', 'remove']),
   /** False if the change applies without restarting tasks. */
   restarts: z.boolean(),
-  /** Tasks that restart or start. */
+  /** The number of tasks that will start or restart. */
   tasks: z.number().int(),
   fields: z.array(planField),
-  /** The total number of fields, as in `7 of 41 fields`. */
+  /** The total number of fields, including unchanged fields. This is the 41 in `7 of 41 fields`. */
   fieldCount: z.number().int(),
-  /** One clause on why tasks do or do not restart, or on what is kept. */
+  /** A short explanation, such as why the tasks will restart or what is left unchanged. */
   note: z.string(),
   /** Set only for volumes. */
   volume: planVolume.optional(),
@@ -262,7 +286,7 @@ export type PlanItem = z.infer<typeof planItem>
 /** A new name for a secret or config whose content changed, so that it is created as a new object. */
 export const newObjectName = z.object({
   kind: z.enum(['secret', 'config']),
-  /** Its key in the Compose file. */
+  /** The key of the secret or config in the Compose file. */
   key: z.string(),
   /** The next unused name, such as `shop_motd_v2`. */
   name: z.string(),
@@ -288,13 +312,16 @@ export const planFinding = z.object({
   /** Distinguishes a volume, secret or config from a service with the same name. */
   kind: planItem.shape.kind.optional(),
   place: composeLocation.nullable(),
-  /** Writing this name into the files resolves the finding. */
+  /** Set if the problem can be fixed by giving a secret or config this name in the stack files. */
   newName: newObjectName.optional(),
-  /** Removing these ports from the files resolves the finding. */
+  /** Set if the problem can be fixed by removing these published ports from the stack files. */
   unpublish: servicePorts.optional(),
-  /** The keys of the services in the files that can be fixed with `endpoint_mode: dnsrr`. */
+  /**
+   * Set if the problem can be fixed with `endpoint_mode: dnsrr`. Lists the services to change, by their keys
+   * in the stack files.
+   */
   dnsrrServices: z.array(z.string()).optional(),
-  /** Creating this volume resolves the finding. */
+  /** Set if the problem can be fixed by creating this volume. */
   newVolume: z
     .object({
       name: z.string(),
@@ -307,7 +334,7 @@ export const planFinding = z.object({
 export type PlanFinding = z.infer<typeof planFinding>
 
 export const stackPlan = z.object({
-  /** Pass this ID to deploy the plan. The main process keeps it in memory for an hour. */
+  /** Pass this ID to `stack.deploy`. The main process keeps the plan in memory for an hour. */
   id: z.string(),
   connectionId: z.string(),
   stack: z.string(),
@@ -322,7 +349,7 @@ export const stackPlan = z.object({
   resolveImage,
   /** The equivalent Docker commands. */
   commands: z.array(z.string()),
-  /** The live revision, as far as Swarmdeck knows. */
+  /** The number of the currently deployed revision, as far as Swarmdeck knows. */
   revision: z.number().int().nullable(),
   asOf: z.iso.datetime(),
 })

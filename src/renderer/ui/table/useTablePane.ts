@@ -20,7 +20,9 @@ export interface PaneControl {
 
 /** The minimum table width for showing the details pane at the side. */
 const SIDE_PANE_MIN_WIDTH_PX = 1900
-/** Avoids rendering the pane for every row while an arrow key is held. */
+/**
+ * Delays updates of the details pane, so that it does not render every row while an arrow key is held down.
+ */
 const DEBOUNCE_MS = 120
 
 export function useTablePane({ ids, hasPane, width, control }: TablePaneInput) {
@@ -59,7 +61,7 @@ export function useTablePane({ ids, hasPane, width, control }: TablePaneInput) {
   return {
     canBeBeside,
     isBeside,
-    /** Null if the pane is closed. */
+    /** The ID of the row that the pane shows, or null if the pane is closed. */
     id: isBeside ? besideId : belowId,
     mark,
     showBelow: setBelow,

@@ -22,7 +22,10 @@ export interface TableStateSetters {
   readonly showAll: () => void
 }
 
-/** Reads the search parameters `q`, `sort` (prefixed with `-` for descending), `sel`, and one parameter per facet. */
+/**
+ * Reads the table state from these URL parameters: `q` (filter), `sort` (column, prefixed with `-` for
+ * descending order), `sel` (selected rows), and one parameter for each facet.
+ */
 export function readTableState(
   params: URLSearchParams,
   facetIds: readonly string[],
@@ -49,7 +52,8 @@ export function useTableState(
 ): readonly [TableState, TableStateSetters] {
   const [urlParams, setUrlParams] = useSearchParams()
   const [params, setParams] = useState(() => (inUrl ? urlParams : new URLSearchParams()))
-  // Holds the latest parameters. The router updates asynchronously, so its value is stale during rapid changes.
+  // The router updates `urlParams` asynchronously. Each change builds on this ref instead, so that rapid
+  // changes do not overwrite each other.
   const latest = useRef(params)
   const pendingUrls = useRef(new Set<string>())
 
