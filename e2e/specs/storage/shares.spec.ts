@@ -40,7 +40,7 @@ test(
     await dialog.button('Save share').click()
     await expect(dialog.root).toBeHidden()
     await screen.page.getByRole('textbox', { name: 'Volume name' }).fill('site')
-    await expect(screen.page.getByLabel('Entry for a stack’s file')).toContainText('device: ":/srv/site"')
+    await expect(screen.page.getByLabel('YAML for the stack file')).toContainText('device: ":/srv/site"')
     await screen.page
       .getByRole('radiogroup', { name: 'Where to use the volume' })
       .getByText('On nodes')

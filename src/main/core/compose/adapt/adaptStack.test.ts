@@ -137,7 +137,7 @@ describe('profiles and depends_on', () => {
     })
     expect(dataOf(adapted).services.late).not.toHaveProperty('depends_on')
     expect(adapted.adaptations.find(({ id }) => id === 'services.late.depends_on')?.hint).toMatch(
-      /db while unhealthy.*one-shot to finish/,
+      /db until the health checks pass.*one-shot to finish/,
     )
   })
 })

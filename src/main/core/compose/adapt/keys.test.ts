@@ -85,7 +85,7 @@ configs:
   it('becomes a file, with variables interpolated as in Compose', () => {
     expect(adaptContent('$$host ${DOMAIN} ${PORT:-80} ${TLS:+on} $TOKEN $5', { DOMAIN: 'a.lab' })).toEqual({
       text: '$host a.lab 80  s3cret $5\n',
-      hint: 'The file contains the current values of DOMAIN, PORT, TLS, TOKEN. Update it if they change.',
+      hint: 'The file contains the current values of DOMAIN, PORT, TLS, TOKEN. If the values change, update the file.',
     })
   })
 
@@ -93,14 +93,14 @@ configs:
     const { text, hint } = adaptContent('$$a $uri ${B:?no} ${C:-${D}}')
     expect(text).toBe('$a $uri ${B:?no} ${C:-${D}}\n')
     expect(hint).toMatch(
-      /^These variables were not substituted: \$uri, \$\{B:\?no\}, \$\{C:-\$\{D\}\}\. The value is not set/,
+      /^These variables were not substituted: \$uri, \$\{B:\?no\}, \$\{C:-\$\{D\}\}\. They are not set/,
     )
   })
 
   it('does not include secrets from stack variables', () => {
     const { text, hint } = adaptContent('${DB_PASSWORD:-none}', { DB_PASSWORD: 'hunter2' })
     expect(text).toBe('${DB_PASSWORD:-none}\n')
-    expect(hint).toContain('may be a secret from the stack’s variables')
+    expect(hint).toContain('stack variables that may be secret')
   })
 })
 
