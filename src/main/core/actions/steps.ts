@@ -8,8 +8,8 @@ import type { Follower, FollowStatus } from './follower.ts'
 import type { Engine } from '../docker/engine.ts'
 import { delayAbort } from '../platform/delayAbort.ts'
 import type { StepStatus, StepTools } from './acceptedAction.ts'
-import { pause } from '../../../shared/util/pause.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
+import { pollAttempts } from '../jobs/waitUntil.ts'
 
 export interface StepProgress {
   readonly detail: string
@@ -408,9 +408,8 @@ export async function* retryRequest<T>(
   timeoutMs = RETRY_TIMEOUT_MS,
 ): AsyncGenerator<StepProgress, { readonly value: T } | null> {
   let isOutageLogged = false
-  const deadline = Date.now() + timeoutMs
   let failingSince: number | null = null
-  while (!signal.aborted) {
+  for await (const attempt of pollAttempts({ intervalMs: RETRY_DELAY_MS, signal })) {
     const limit = new AbortController()
     const timer = setTimeout(() => limit.abort(), REQUEST_TIMEOUT_MS)
     try {
@@ -427,11 +426,10 @@ export async function* retryRequest<T>(
       if (isFailing && Date.now() - (failingSince ?? 0) > SERVER_ERROR_TIMEOUT_MS)
         throw persistentFailureError(error)
       const reason = hasTimedOut ? 'it is not responding' : errorMessage(error)
-      if (Date.now() >= deadline) throw unreachableError(timeoutMs, reason)
+      if (attempt.elapsedMs() >= timeoutMs) throw unreachableError(timeoutMs, reason)
       const detail = `Waiting for the cluster: ${reason}`
       yield isOutageLogged ? { detail, isUnreachable: true } : { detail, isUnreachable: true, log: [detail] }
       isOutageLogged = true
-      await pause(RETRY_DELAY_MS, signal)
     } finally {
       clearTimeout(timer)
     }

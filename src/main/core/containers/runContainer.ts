@@ -10,6 +10,7 @@ import { parseRecord, text } from '../docker/fieldSchemas.ts'
 import type { Host } from '../hosts/host.ts'
 import type { RegistryAuthProvider } from '../images/credentials.ts'
 import { removeContainer, createContainer } from './createContainer.ts'
+import { pollAttempts } from '../jobs/waitUntil.ts'
 
 interface Job {
   /** Names the job in error messages. */
@@ -44,10 +45,9 @@ export async function* runContainer(
     const start = { method: 'POST', path: `/containers/${id}/start`, about } as const
     await engineRequest(await host.engine(signal), start, signal)
     let unreachableSince: number | null = null
-    const deadline = Date.now() + RUN_TIMEOUT_MS
-    for (;;) {
-      await pause(POLL_INTERVAL_MS, signal)
-      signal.throwIfAborted()
+    const startedAt = Date.now()
+    await pause(POLL_INTERVAL_MS, signal)
+    for await (const attempt of pollAttempts({ intervalMs: POLL_INTERVAL_MS, signal, startedAt })) {
       const request = { method: 'GET', path: `/containers/${id}/json`, about } as const
       let response: unknown
       try {
@@ -65,7 +65,7 @@ export async function* runContainer(
       unreachableSince = null
       const { State } = parseRecord(inspectSchema, response, about)
       if (State.Status !== 'exited' && State.Status !== 'dead') {
-        if (Date.now() <= deadline) continue
+        if (attempt.elapsedMs() <= RUN_TIMEOUT_MS) continue
         const limit = formatTimeout(RUN_TIMEOUT_MS)
         throw new AppError(
           'timeout',
@@ -75,6 +75,7 @@ export async function* runContainer(
       const status = State.ExitCode ?? 0
       return { status, output: status === 0 ? '' : await readLogTail(host, id, signal) }
     }
+    throw signal.reason
   } finally {
     const cleanupSignal = AbortSignal.timeout(REMOVE_TIMEOUT_MS)
     try {

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { retry, waitUntil } from './waitUntil.ts'
+import { pollAttempts, retry, waitUntil } from './waitUntil.ts'
 
 beforeEach(() => void vi.useFakeTimers({ now: 0 }))
 afterEach(() => void vi.useRealTimers())
@@ -84,5 +84,37 @@ describe('retry', () => {
     await expect(
       finish(retry(fail, { ...always, signal: abortAfter(150), attemptAfterAbort })),
     ).rejects.toThrow(message)
+  })
+})
+
+describe('pollAttempts', () => {
+  async function listTimes(attempts: ReturnType<typeof pollAttempts>): Promise<number[]> {
+    const times: number[] = []
+    for await (const attempt of attempts) times.push(attempt.elapsedMs())
+    return times
+  }
+
+  it.each([
+    [false, [0, 100], []],
+    [true, [0, 100, 150], [0]],
+  ])(
+    'ends without an error on an abort (attemptAfterAbort: %s)',
+    async (attemptAfterAbort, times, timesIfAlreadyAborted) => {
+      const options = { intervalMs: 100, signal: abortAfter(150), attemptAfterAbort }
+      expect(await finish(listTimes(pollAttempts(options)))).toEqual(times)
+      expect(await listTimes(pollAttempts(options))).toEqual(timesIfAlreadyAborted)
+    },
+  )
+
+  it('counts from the start time, includes the current attempt, and leaves no timer after a break', async () => {
+    const { signal } = new AbortController()
+    let elapsedMs = 0
+    for await (const attempt of pollAttempts({ intervalMs: 100, signal, startedAt: -20 })) {
+      vi.advanceTimersByTime(30)
+      elapsedMs = attempt.elapsedMs()
+      break
+    }
+    expect(elapsedMs).toBe(50)
+    expect(vi.getTimerCount()).toBe(0)
   })
 })

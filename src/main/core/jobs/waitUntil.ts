@@ -66,3 +66,28 @@ export async function retry<T>(
   if ('error' in last) throw last.error
   return last.value
 }
+
+interface AttemptOptions extends Pick<Schedule, 'intervalMs' | 'attemptAfterAbort'> {
+  readonly signal: AbortSignal
+  /** The time from which `elapsedMs` counts. The default is the time of the call. */
+  readonly startedAt?: number
+}
+
+/**
+ * Drives a `for await` loop that polls. Use it instead of `waitUntil` if the loop has to yield progress.
+ * The first attempt starts immediately. The loop body enforces its own timeout by checking `elapsedMs`.
+ * If the signal aborts, the loop ends without an error.
+ */
+export async function* pollAttempts({
+  intervalMs,
+  signal,
+  attemptAfterAbort = false,
+  startedAt = Date.now(),
+}: AttemptOptions): AsyncGenerator<{ elapsedMs(): number }, void> {
+  const attempt = { elapsedMs: () => Date.now() - startedAt }
+  while (!signal.aborted) {
+    yield attempt
+    await pause(intervalMs, signal)
+  }
+  if (attemptAfterAbort) yield attempt
+}

@@ -9,7 +9,6 @@ import {
   variableValue,
 } from '../../../shared/databases/databaseCommand.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { pause } from '../../../shared/util/pause.ts'
 import { requestJson } from '../../core/docker/readRequests.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
@@ -25,6 +24,7 @@ import { appendPasswordChanges, setMongoPassword, type DatabaseLogin } from './d
 import { databaseTools } from './databaseTools.ts'
 import { scratchLabels, scratchName } from './scratchContainers.ts'
 import { putFiles } from './volumeFiles.ts'
+import { pollAttempts } from '../../core/jobs/waitUntil.ts'
 
 export interface NewServer {
   readonly kind: DatabaseKind
@@ -196,9 +196,9 @@ async function waitUntilReady(
   }: { readonly id: string; readonly about: string; readonly ready: string; readonly env: readonly string[] },
   signal: AbortSignal,
 ): Promise<void> {
-  const deadline = Date.now() + START_TIMEOUT_MS
   let failure: ToolFailure = { code: null, output: '' }
-  while (Date.now() < deadline) {
+  for await (const attempt of pollAttempts({ intervalMs: POLL_INTERVAL_MS, signal })) {
+    if (attempt.elapsedMs() >= START_TIMEOUT_MS) break
     const raw = await requestJson(engine, { path: `/containers/${id}/json`, about }, signal)
     const { State } = parseRecord(containerState, raw, about)
     if (State.Status !== 'running') {
@@ -220,9 +220,8 @@ async function waitUntilReady(
       // A conflict means that the container has just exited. The next poll reports the reason.
       if (!(error instanceof AppError) || error.code !== 'engine.conflict') throw error
     }
-    await pause(POLL_INTERVAL_MS, signal)
-    signal.throwIfAborted()
   }
+  signal.throwIfAborted()
   const { message, hint } = databaseError(
     `The temporary database server did not start within ${START_TIMEOUT_MS / 60_000} minutes`,
     failure,

@@ -4,7 +4,6 @@ import { z } from 'zod'
 import { findContainingMount } from '../../../shared/databases/databaseStorage.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { runsToCompletion, type Service } from '../../../shared/model/service.ts'
-import { pause } from '../../../shared/util/pause.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { isTransientError } from '../../core/actions/follow.ts'
@@ -23,6 +22,7 @@ import { checkDataFiles } from './databaseContainer.ts'
 import type { ExpectedFile } from './loadBackup.ts'
 import type { RestorePlan, VolumeUse } from './restorePlan.ts'
 import { createHelperContainer } from './volumeFiles.ts'
+import { pollAttempts } from '../../core/jobs/waitUntil.ts'
 
 const START_TIMEOUT_MS = 90_000
 const POLL_INTERVAL_MS = 500
@@ -148,12 +148,12 @@ async function* verifyService(
 ): AsyncGenerator<StepProgress, string | null> {
   const { node, share } = plan
   const hostnameOf = (id: string): string => steps.state().nodes.get(id)?.hostname ?? id
-  const deadline = Date.now() + START_TIMEOUT_MS + service.healthCheckMs
+  const timeoutMs = START_TIMEOUT_MS + service.healthCheckMs
   // Read from the manager, because the cluster state can still list the tasks from before the restore.
   const filters = { service: [service.id], 'desired-state': ['running'] }
   const names = { service: () => undefined, nodeName: () => undefined }
   let reason = 'it has no running task'
-  for (;;) {
+  for await (const attempt of pollAttempts({ intervalMs: POLL_INTERVAL_MS, signal })) {
     const tasks = (yield* retryRequest(steps, signal, (engine, limit) =>
       readTasks(engine, filters, names, limit),
     ))?.value
@@ -166,7 +166,7 @@ async function* verifyService(
       throw dataNotUsedError(service, `it runs on ${hostnameOf(running[0]?.nodeId ?? '')}`, plan)
     const verified: string[] = []
     for (const [nodeId, container] of containers) {
-      if (share === null ? nodeId !== node.id : !isSettled && Date.now() < deadline) continue
+      if (share === null ? nodeId !== node.id : !isSettled && attempt.elapsedMs() < timeoutMs) continue
       try {
         const engine = await (await tools.nodeHost(nodeId, signal)).engine(signal)
         await verifyContainer(engine, { service, container, hostname: hostnameOf(nodeId) }, plan, signal)
@@ -181,9 +181,9 @@ async function* verifyService(
     }
     if (verified.length > 0)
       return `${service.name} uses the restored data on ${verified.toSorted().join(', ')}`
-    if (Date.now() > deadline) throw dataNotUsedError(service, reason, plan)
-    await pause(POLL_INTERVAL_MS, signal)
+    if (attempt.elapsedMs() > timeoutMs) throw dataNotUsedError(service, reason, plan)
   }
+  return null
 }
 
 const containerRecord = z.object({ Mounts: list(z.object({ Type: text, Name: text, Destination: text })) })

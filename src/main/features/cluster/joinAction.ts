@@ -14,7 +14,7 @@ import { toJoinError } from '../../core/docker/membershipError.ts'
 import type { AcceptedAction, StepStatus, StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { assertNotRedacted, withoutSecrets } from '../../core/docker/redactSecrets.ts'
-import { pause } from '../../../shared/util/pause.ts'
+import { pollAttempts } from '../../core/jobs/waitUntil.ts'
 
 export type JoinAction = ActionOf<'swarm.join'>
 
@@ -101,7 +101,7 @@ export async function* waitForJoin(
   managers: readonly string[],
   signal: AbortSignal,
 ): AsyncGenerator<StepStatus> {
-  const deadline = Date.now() + JOIN_TIMEOUT_MS
+  const startedAt = Date.now()
   const title = `Join the swarm at ${managers.join(', ')}`
   const toStatus = (state: 'running' | 'converged' | 'stopped', detail: string): StepStatus => {
     const step = { running: 'running', converged: 'done', stopped: 'skipped' } as const
@@ -110,8 +110,8 @@ export async function* waitForJoin(
   }
   let engine: Engine | null = null
   yield toStatus('running', retryingDetail)
-  while (!signal.aborted) {
-    const isTimedOut = Date.now() > deadline
+  for await (const attempt of pollAttempts({ intervalMs: POLL_INTERVAL_MS, signal, startedAt })) {
+    const isTimedOut = attempt.elapsedMs() > JOIN_TIMEOUT_MS
     let result: JoinStatus
     try {
       engine = await tools.engine(signal)
@@ -125,7 +125,6 @@ export async function* waitForJoin(
     if (result.kind === 'out') throw (await rollBack(engine)) ? withRollbackNote(result.error) : result.error
     yield toStatus(result.kind === 'in' ? 'converged' : 'running', result.detail)
     if (result.kind === 'in') return
-    await pause(POLL_INTERVAL_MS, signal)
   }
   yield toStatus(
     'stopped',

@@ -28,7 +28,7 @@ import {
   REDIRECT_TTL_SECONDS,
 } from './addressRedirect.ts'
 import { type RenewContext, readRenewContext, type RenewAction } from './renewAddressContext.ts'
-import { pause } from '../../../shared/util/pause.ts'
+import { pollAttempts } from '../../core/jobs/waitUntil.ts'
 
 /** Changes nothing until the steps run. Throws the errors of `readRenewContext`. */
 export async function renewAddress(
@@ -182,15 +182,14 @@ function renewSteps(
       // Wait until the node has noticed its demotion. If it were promoted earlier, it would resume its old Raft
       // membership.
       yield { detail: `Waiting for ${name} to become a worker` }
-      const deadline = Date.now() + STALL_TIMEOUT_MS
-      while (!signal.aborted) {
+      for await (const attempt of pollAttempts({ intervalMs: POLL_INTERVAL_MS, signal })) {
         const membership = yield* retryRequest(toolsFor(manager.id, tools), signal, readMembership)
         if (membership?.value.manager === false) {
           progress.isWorker = true
           return outcome
         }
-        if (Date.now() > deadline) throw stallError(STALL_TIMEOUT_MS, `${name} still acts as a manager`)
-        await pause(POLL_INTERVAL_MS, signal)
+        if (attempt.elapsedMs() > STALL_TIMEOUT_MS)
+          throw stallError(STALL_TIMEOUT_MS, `${name} still acts as a manager`)
       }
       return { state: 'stopped' }
     },
@@ -276,8 +275,9 @@ async function* changeRole(
   role: 'manager' | 'worker',
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress, Outcome> {
-  let refusedAt: number | null = null
-  for (;;) {
+  let firstFailureMs: number | null = null
+  const schedule = { intervalMs: POLL_INTERVAL_MS, signal, attemptAfterAbort: true }
+  for await (const attempt of pollAttempts(schedule)) {
     try {
       // Force the role change: earlier steps ensured that another manager exists, and Docker has its own quorum check.
       const requested = yield* changeRoleWithRetry(tools, node, role, true, signal)
@@ -287,10 +287,9 @@ async function* changeRole(
       const isTransient =
         error instanceof AppError &&
         ['engine.failed', 'engine.conflict', 'swarm.quorumAtRisk'].includes(error.code)
-      refusedAt ??= Date.now()
-      if (!isTransient || Date.now() - refusedAt > ROLE_RETRY_MS || signal.aborted) throw error
+      firstFailureMs ??= attempt.elapsedMs()
+      if (!isTransient || attempt.elapsedMs() - firstFailureMs > ROLE_RETRY_MS || signal.aborted) throw error
       yield { detail: error.message }
-      await pause(POLL_INTERVAL_MS, signal)
     }
   }
   const limit = AbortSignal.timeout(ROLE_TIMEOUT_MS)

@@ -14,6 +14,7 @@ import { getDockerMessage, rawRequest } from '../../core/docker/engineRequest.ts
 import { assertNotRedacted } from '../../core/docker/redactSecrets.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import type { ClusterTools } from './clusterTools.ts'
+import { pollAttempts } from '../../core/jobs/waitUntil.ts'
 
 export type UnlockAction = ActionOf<'swarm.unlock'>
 
@@ -202,7 +203,7 @@ async function* waitForLeader(
   attempt: Readonly<UnlockAttempt>,
   signal: AbortSignal,
 ): AsyncGenerator<StepStatus> {
-  const deadline = Date.now() + LEADER_TIMEOUT_MS
+  const startedAt = Date.now()
   const steps = (second: 'running' | 'done' | 'skipped', detail: string): StepStatus['steps'] => [
     { title: 'Unlock this manager', state: 'done', detail: 'Key accepted' },
     { title: 'Wait for a leader', state: second, detail },
@@ -211,7 +212,8 @@ async function* waitForLeader(
   yield { state: 'running', progress: null, detail: waiting, log: ['Unlocked'], steps: steps('running', '') }
   const leaderDetail = 'Unlocked; the swarm has a leader'
   let hasLeader = false
-  while (!signal.aborted && Date.now() <= deadline) {
+  for await (const poll of pollAttempts({ intervalMs: POLL_INTERVAL_MS, signal, startedAt })) {
+    if (poll.elapsedMs() > LEADER_TIMEOUT_MS) break
     try {
       const engine = await tools.engine(signal)
       checkManager(await requestJson(engine, { path: '/info', about: 'Docker' }, signal))
@@ -252,7 +254,6 @@ async function* waitForLeader(
       const reason = error instanceof AppError ? error.message : ''
       yield { state: 'running', progress: null, detail: waiting, log: [], steps: steps('running', reason) }
     }
-    await pause(POLL_INTERVAL_MS, signal)
   }
   if (hasLeader) {
     yield { state: 'converged', progress: null, detail: leaderDetail, log: [], steps: steps('done', '') }

@@ -2,7 +2,7 @@
 import type { Shell } from '../../core/hosts/host.ts'
 import { inspectRaftNode } from './raftState/inspectNode.ts'
 import type { StepProgress } from '../../core/actions/steps.ts'
-import { pause } from '../../../shared/util/pause.ts'
+import { pollAttempts } from '../../core/jobs/waitUntil.ts'
 
 const TIMEOUT_MS = 20_000
 const POLL_INTERVAL_MS = 1000
@@ -14,17 +14,15 @@ export async function* waitForKeyEncryption(
   name: string,
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress> {
-  const deadline = Date.now() + TIMEOUT_MS
-  while (!signal.aborted) {
+  for await (const attempt of pollAttempts({ intervalMs: POLL_INTERVAL_MS, signal })) {
     if ((await inspectRaftNode(await shell(signal), rootDir, signal)).locked) {
       yield { detail: 'The node key is encrypted again', log: [`The node key on ${name} is encrypted again`] }
       return
     }
-    if (Date.now() > deadline) {
+    if (attempt.elapsedMs() > TIMEOUT_MS) {
       const detail = `The node key on ${name} is still unencrypted on disk; rotate the unlock key`
       yield { detail, log: [detail] }
       return
     }
-    await pause(POLL_INTERVAL_MS, signal)
   }
 }

@@ -3,7 +3,6 @@ import { sharesNetwork } from '../../../shared/databases/databaseRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { isIdleRunOnce, type Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
-import { pause } from '../../../shared/util/pause.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
 import { formatList } from '../../core/actions/consequence.ts'
 import type { StepProgress } from '../../core/actions/steps.ts'
@@ -13,6 +12,7 @@ import { collectFromServices } from '../../core/state/read/rawServices.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import type { StoppedService } from '../storage/index.ts'
 import { tasksOf, type FoundDatabase } from './findDatabase.ts'
+import { pollAttempts } from '../../core/jobs/waitUntil.ts'
 
 /** Every service that shares a network with the database. */
 export const clientsOf = (
@@ -93,13 +93,14 @@ export async function* withClientsStopped<T>(
       },
     )
   }
-  const deadline = Date.now() + STOP_TIMEOUT_MS
-  let initialTasks = await read()
-  while (initialTasks.some(isAlive)) {
-    if (Date.now() > deadline) throw conflictError(initialTasks.filter(isAlive), 'did not stop')
-    yield { detail: 'Waiting for clients to stop' }
-    await pause(POLL_INTERVAL_MS, signal)
+  let initialTasks: Task[] = []
+  const schedule = { intervalMs: POLL_INTERVAL_MS, signal, attemptAfterAbort: true }
+  for await (const attempt of pollAttempts(schedule)) {
     initialTasks = await read()
+    if (!initialTasks.some(isAlive)) break
+    if (attempt.elapsedMs() > STOP_TIMEOUT_MS)
+      throw conflictError(initialTasks.filter(isAlive), 'did not stop')
+    yield { detail: 'Waiting for clients to stop' }
   }
   const knownTaskIds = new Set(initialTasks.map(({ id }) => id))
   const conflict = new AbortController()

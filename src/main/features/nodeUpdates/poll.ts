@@ -3,6 +3,7 @@ import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { isTransientError } from '../../core/actions/follow.ts'
 import type { StepProgress } from '../../core/actions/steps.ts'
+import { pollAttempts } from '../../core/jobs/waitUntil.ts'
 
 export type Work<Result = void> = AsyncGenerator<StepProgress, Result>
 
@@ -29,19 +30,17 @@ export async function* poll(
   signal: AbortSignal,
   check: (signal: AbortSignal) => Promise<string | null>,
 ): Work {
-  const deadline = Date.now() + timeoutMs
-  for (;;) {
-    signal.throwIfAborted()
-    const attempt = withTimeout(signal, ATTEMPT_TIMEOUT_MS)
-    const status = await check(attempt).catch(async (error: unknown) => {
-      if (attempt.aborted) return 'no response'
+  for await (const attempt of pollAttempts({ intervalMs: POLL_INTERVAL_MS, signal })) {
+    const attemptSignal = withTimeout(signal, ATTEMPT_TIMEOUT_MS)
+    const status = await check(attemptSignal).catch(async (error: unknown) => {
+      if (attemptSignal.aborted) return 'no response'
       if (!isRestartError(error)) throw error
       if (error instanceof AppError && error.code === 'ssh.authFailed')
         await pause(LOGIN_RETRY_DELAY_MS, signal)
       return errorMessage(error).replace(/\.$/, '')
     })
     if (status === null) return
-    if (Date.now() >= deadline) {
+    if (attempt.elapsedMs() >= timeoutMs) {
       throw new AppError(
         'timeout',
         `Timed out after ${timeoutMs / 60_000} minutes while waiting for ${subject}: ${status}.`,
@@ -51,6 +50,6 @@ export async function* poll(
       )
     }
     yield { detail: `Waiting for ${subject}: ${status}` }
-    await pause(POLL_INTERVAL_MS, signal)
   }
+  throw signal.reason
 }

@@ -16,8 +16,8 @@ import { changeRoleWithRetry } from './changeRole.ts'
 import type { NodeOperationStatus } from './drainNode.ts'
 import { isDifferentNode } from './reachability.ts'
 import type { RemovePlan } from './removePlan.ts'
-import { pause } from '../../../shared/util/pause.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
+import { pollAttempts } from '../../core/jobs/waitUntil.ts'
 
 /** Rechecks the quorum, demotes the node and waits until it is no longer a manager. */
 export function demoteStep(node: SwarmNode, force: boolean, status: NodeOperationStatus): Step {
@@ -84,9 +84,8 @@ export function leaveStep(
   return {
     title: `Leave the swarm on ${hostname}`,
     async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
-      const deadline = Date.now() + timeoutMs
       let lastMessage = ''
-      while (!signal.aborted) {
+      for await (const attempt of pollAttempts({ intervalMs: RETRY_DELAY_MS, signal })) {
         const timeoutSignal = AbortSignal.timeout(timeoutMs)
         try {
           const host = await links.nodeHost(id, AbortSignal.any([signal, timeoutSignal]))
@@ -113,7 +112,7 @@ export function leaveStep(
         }
         const current = yield* retryRequest(tools, signal, (engine, each) => getNode(engine, id, each))
         if (current === null) break
-        const hasTimedOut = Date.now() > deadline
+        const hasTimedOut = attempt.elapsedMs() > timeoutMs
         if (current.value.state === 'down' && (hasTimedOut || !wasDown))
           return leaveSkipped(`${hostname} is down and cannot be told to leave`)
         if (hasTimedOut) {
@@ -123,7 +122,6 @@ export function leaveStep(
           })
         }
         yield { detail: lastMessage }
-        await pause(RETRY_DELAY_MS, signal)
       }
       return { state: 'stopped' }
     },

@@ -3,7 +3,7 @@ import { listNodes } from '../../core/state/read/nodes.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
 import { formatList } from '../../core/actions/consequence.ts'
 import { retryRequest, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
-import { pause } from '../../../shared/util/pause.ts'
+import { pollAttempts } from '../../core/jobs/waitUntil.ts'
 
 /** Limits the wait, because each node is paused by a separate action that may be rejected. */
 const PROGRESS_TIMEOUT_MS = 30_000
@@ -14,9 +14,9 @@ export function waitForOtherNodesStep(together: ReadonlySet<string>): Step {
   return {
     title: `Wait until the ${together.size === 1 ? 'other node stops' : `other ${together.size} nodes stop`} accepting tasks`,
     async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
-      let deadline = Date.now() + PROGRESS_TIMEOUT_MS
+      let lastProgressMs = 0
       let previousCount = together.size
-      while (!signal.aborted) {
+      for await (const attempt of pollAttempts({ intervalMs: POLL_INTERVAL_MS, signal })) {
         const result = yield* retryRequest(tools, signal, listNodes)
         if (result === null) break
         const active = result.value.filter(
@@ -25,11 +25,10 @@ export function waitForOtherNodesStep(together: ReadonlySet<string>): Step {
         if (active.length === 0) return { state: 'done', detail: 'None of these nodes accepts new tasks' }
         const names = formatList(active.map(({ hostname }) => hostname))
         const detail = `${names} still ${active.length === 1 ? 'accepts' : 'accept'} new tasks`
-        if (active.length < previousCount) deadline = Date.now() + PROGRESS_TIMEOUT_MS
-        if (Date.now() > deadline) return { state: 'skipped', detail }
+        if (active.length < previousCount) lastProgressMs = attempt.elapsedMs()
+        if (attempt.elapsedMs() - lastProgressMs > PROGRESS_TIMEOUT_MS) return { state: 'skipped', detail }
         previousCount = active.length
         yield { detail }
-        await pause(POLL_INTERVAL_MS, signal)
       }
       return { state: 'stopped' }
     },

@@ -16,8 +16,7 @@ import { removeObject } from './applyObjects.ts'
 import type { LiveService } from './liveStack.ts'
 import type { ObjectInUse } from './planStackRemoval.ts'
 import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
-import { pause } from '../../../shared/util/pause.ts'
-import { retry } from '../../core/jobs/waitUntil.ts'
+import { pollAttempts, retry } from '../../core/jobs/waitUntil.ts'
 
 /** Collects results for the final message, which is also shown if the removal is stopped early. */
 export interface RemovalReport {
@@ -141,13 +140,15 @@ export function removeNetworksStep(
   return {
     title: `Remove ${pluralize(networks.length, 'network')}`,
     async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
-      const deadline = Date.now() + NETWORK_TIMEOUT_MS
+      // All networks share one timeout.
+      const startedAt = Date.now()
       const removed: Removable[] = []
       const remaining: string[] = []
       for (const network of networks) {
         const { id, name } = network
         const isUsedByOthers = usedByOthers.some((each) => each.id === id)
-        for (;;) {
+        const schedule = { intervalMs: RETRY_INTERVAL_MS, signal, startedAt, attemptAfterAbort: true }
+        for await (const attempt of pollAttempts(schedule)) {
           // Catch "in use" here, or the retry helper would treat it as a temporary Docker failure.
           const done = yield* retryRequest(tools, signal, (engine, requestSignal) =>
             removeObject(engine, 'network', id, name, requestSignal).then(() => null, rethrowUnlessInUse),
@@ -159,23 +160,22 @@ export function removeNetworksStep(
             removed.push(network)
             break
           }
-          if (isUsedByOthers || Date.now() > deadline) {
+          if (isUsedByOthers || attempt.elapsedMs() > NETWORK_TIMEOUT_MS) {
             remaining.push(describeInUse(`network ${name}`, id, usedByOthers, inUse))
             break
           }
           yield { detail: `${name} is still in use` }
-          await pause(RETRY_INTERVAL_MS, signal)
         }
       }
-      const releaseDeadline = Date.now() + NETWORK_RELEASE_TIMEOUT_MS
-      while (removed.length > 0 && Date.now() < releaseDeadline) {
+      const releaseSchedule = { intervalMs: RETRY_INTERVAL_MS / 4, signal, attemptAfterAbort: true }
+      for await (const attempt of pollAttempts(releaseSchedule)) {
+        if (removed.length === 0 || attempt.elapsedMs() >= NETWORK_RELEASE_TIMEOUT_MS) break
         const seen = yield* retryRequest(tools, signal, (engine, requestSignal) =>
           stillListed(engine, removed, requestSignal),
         )
         if (seen === null) return { state: 'stopped' }
         if (!seen.value) break
         yield { detail: 'Waiting for Docker to release the networks' }
-        await pause(RETRY_INTERVAL_MS / 4, signal)
       }
       return outcomeOf(removed, remaining, report)
     },

@@ -1,6 +1,5 @@
 // Steps that temporarily stop a service and restart it on the nodes that have its data.
 import { AppError } from '../../../shared/errors.ts'
-import { pause } from '../../../shared/util/pause.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
 import { formatList } from '../../core/actions/consequence.ts'
 import { watchServiceUpdate } from '../../core/actions/watchServiceUpdate.ts'
@@ -17,6 +16,7 @@ import {
   specFacts,
 } from '../services/index.ts'
 import { addPin, checkPin, pinService, removePin, removePinCommand } from './nodePin.ts'
+import { pollAttempts } from '../../core/jobs/waitUntil.ts'
 
 const POLL_INTERVAL_MS = 500
 const START_TIMEOUT_MS = 180_000
@@ -200,11 +200,12 @@ export async function* returnToNode(
 ): AsyncGenerator<StepProgress, void> {
   const pin = pins.get(serviceId)
   if (pin === null) return
-  const deadline = Date.now() + START_TIMEOUT_MS
+  const startedAt = Date.now()
   let startingSince: number | null = null
   let reason = 'the cluster did not respond'
   yield { detail: `Waiting until ${pin.name} runs` }
-  while (Date.now() < deadline) {
+  for await (const attempt of pollAttempts({ intervalMs: POLL_INTERVAL_MS, signal, startedAt })) {
+    if (attempt.elapsedMs() >= START_TIMEOUT_MS) break
     const { nodes } = tools.state()
     const checked = yield* retryRequest(tools, signal, (engine, requestSignal) =>
       checkPin(engine, pin, nodes, requestSignal),
@@ -228,7 +229,6 @@ export async function* returnToNode(
       if (status.state === 'elsewhere') throw dataLeftBehindError(pin.name, pin.nodes, status.nodes, nodes)
       return
     }
-    await pause(POLL_INTERVAL_MS, signal)
   }
   throw notStartedError(pin, reason, tools)
 }

@@ -1,8 +1,8 @@
 // Retries a request to a node until the node is reachable again.
 import { AppError } from '../../../../shared/errors.ts'
 import type { StepProgress } from '../../../core/actions/steps.ts'
-import { pause } from '../../../../shared/util/pause.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
+import { pollAttempts } from '../../../core/jobs/waitUntil.ts'
 
 const RETRY_DELAY_MS = 1000
 
@@ -28,19 +28,19 @@ export async function* retryTransient<T>(
   work: (signal: AbortSignal) => Promise<T>,
   { signal, limitMs }: { readonly signal: AbortSignal; readonly limitMs: number },
 ): AsyncGenerator<StepProgress, T> {
-  const deadline = Date.now() + limitMs
   let lastReason = ''
-  for (;;) {
+  const schedule = { intervalMs: RETRY_DELAY_MS, signal, attemptAfterAbort: true }
+  for await (const attempt of pollAttempts(schedule)) {
     try {
       return await work(signal)
     } catch (error) {
       signal.throwIfAborted()
-      if (!isTransient(error) || Date.now() > deadline) throw error
+      if (!isTransient(error) || attempt.elapsedMs() > limitMs) throw error
       const reason = errorMessage(error)
       const detail = `Waiting for the node: ${reason}`
       yield lastReason === reason ? { detail } : { detail, log: [detail] }
       lastReason = reason
     }
-    await pause(RETRY_DELAY_MS, signal)
   }
+  throw signal.reason
 }
