@@ -37,7 +37,7 @@ async function main(): Promise<void> {
 
   const { token, tokenFile } =
     options.token === null ? loadToken(options) : { token: options.token, tokenFile: null }
-  const secrets = openSecretStore(options)
+  const secrets = openHostSecretStore(options)
   const proxyWarning = fetchThroughProxy(env)
   if (proxyWarning !== null) console.error(`swarmdeck: ${proxyWarning}`)
   const user = osUser(env)
@@ -125,7 +125,7 @@ function loadToken({ tokenFile }: HeadlessOptions): { token: string; tokenFile: 
   return { token: stored.text, tokenFile: stored.path }
 }
 
-function openSecretStore({ keyFile }: HeadlessOptions): SecretStore {
+function openHostSecretStore({ keyFile }: HeadlessOptions): SecretStore {
   const file = { option: '--key-file', credential: 'swarmdeck.key', generate: generateKey }
   const stored = readPrivateFile(file, keyFile, process.env)
   if (stored === null)

@@ -1,6 +1,6 @@
 // Fake timers for tests that also use real sockets, where advancing the clock by hand would race with the I/O.
 import { performance } from 'node:perf_hooks'
-import { vi } from 'vitest'
+import { onTestFinished, vi } from 'vitest'
 
 const IDLE_STEP_MS = 25
 /** Types of pending I/O during which the event loop appears idle. */
@@ -53,5 +53,16 @@ async function tickUntilStopped(): Promise<void> {
       performance.nodeTiming.idleTime > idleTime &&
       !process.getActiveResourcesInfo().some((name) => EXTERNAL_WORK.test(name))
     vi.advanceTimersByTime(isIdle ? IDLE_STEP_MS : 1)
+  }
+}
+
+/** Returns a function that moves `Date.now()` forward without firing timers. Use it to skip a long timeout. */
+export function mockClock(): (ms: number) => void {
+  const now = Date.now.bind(Date)
+  let offsetMs = 0
+  const spy = vi.spyOn(Date, 'now').mockImplementation(() => now() + offsetMs)
+  onTestFinished(() => spy.mockRestore())
+  return (ms) => {
+    offsetMs += ms
   }
 }

@@ -55,7 +55,7 @@ export async function withSession<T>(
       env,
       platform,
       user,
-      secrets: await openSecretStore(options, cwd),
+      secrets: await openCliSecretStore(options, cwd),
       log: (level, message) => {
         if (level === 'error') terminal.err(`Warning: ${message}.`)
       },
@@ -81,7 +81,7 @@ export async function withSession<T>(
   }
 }
 
-async function openSecretStore({ keyFile }: Options, cwd: string) {
+async function openCliSecretStore({ keyFile }: Options, cwd: string) {
   if (keyFile === undefined) return sessionSecrets('Commands cannot use the keychain.')
   const key = await readInputFile(resolve(cwd, keyFile))
   try {

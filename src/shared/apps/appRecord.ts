@@ -16,6 +16,7 @@ import type { SwarmNode } from '../model/node.ts'
 import type { Service } from '../model/service.ts'
 import { portAddress } from '../network/portAddress.ts'
 import { isDatabasePort } from '../databases/databasePorts.ts'
+import { labelKeyOf } from '../swarm/constraintMatch.ts'
 
 const appLabelKey = 'swarmdeck.app'
 const appRecordSchema = z.object({
@@ -57,6 +58,10 @@ export type AppRecord = z.infer<typeof appRecordSchema>
 
 /** Prefix of the labels that mark a node as having an app's image. */
 export const imageLabelPrefix = 'swarmdeck.app.'
+
+/** Detects the constraint that restricts an app without a registry to the nodes that have its image. */
+export const isImageConstraint = (constraint: string): boolean =>
+  labelKeyOf(constraint)?.startsWith(imageLabelPrefix) === true
 
 export const isApp = (labels: Readonly<Record<string, string>>): boolean => labels[appLabelKey] !== undefined
 

@@ -12,5 +12,5 @@ export function isWaitingForNode(service: Service, node: SwarmNode): boolean {
 }
 
 /** Returns the ID or hostname in a constraint that pins the service. The node may have been removed from the swarm. */
-export const findPinnedNode = ({ constraints }: Service): string | undefined =>
+export const findPinnedNodeReference = ({ constraints }: Service): string | undefined =>
   constraints.map((each) => /^node\.(?:hostname|id)\s*==\s*(\S+)/i.exec(each)?.[1]).find(Boolean)

@@ -2,7 +2,7 @@
 // matches first and suggests fixes.
 import { byName } from '../text/naturalSort.ts'
 import { labelKeyOf, meetsConstraints } from './constraintMatch.ts'
-import { findPinnedNode } from './lostNode.ts'
+import { findPinnedNodeReference } from './lostNode.ts'
 import type { ActionInput } from '../actions/index.ts'
 import type { SwarmNode } from '../model/node.ts'
 import type { Service } from '../model/service.ts'
@@ -155,7 +155,7 @@ function suggestRemedies(
     ? ` On another node, the service starts with an empty volume ${volumes.join(', ')}.`
     : ''
   const allowed = candidates.filter(({ node }) => meetsConstraints(node, service.constraints))
-  const pinnedNode = findPinnedNode(service)
+  const pinnedNode = findPinnedNodeReference(service)
   const isNodeLost =
     allowed.length === 0 ? pinnedNode !== undefined : allowed.every(({ node }) => node.state === 'down')
   if (hasData && isNodeLost) {

@@ -1,8 +1,7 @@
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
 import { jobSpec, runPreDeployJob } from './preDeployJob.ts'
-import { mockClock } from '../../../testing/actions/deadlinesFixture.ts'
 import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { startFastClock } from '../../../testing/fastClock.ts'
+import { mockClock, startFastClock } from '../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)
 

@@ -30,6 +30,7 @@ import { visibleDestination } from './destinationPrivacy.ts'
 import { Destinations } from './destinations.ts'
 import { createBackupStore } from './backupStore.ts'
 import { createScopedBackups } from './scopedBackups.ts'
+import { toStream } from './toStream.ts'
 
 const { signal } = new AbortController()
 const volume: NewBackup = {
@@ -80,9 +81,6 @@ const backupsFor = (swarmId: string, caller: Partial<Caller> = {}, name = volume
   )
 const dataFile = ({ path, file }: StoredBackup): string => join(folder, path, '..', file)
 
-async function* toStream(...chunks: readonly (Uint8Array | string)[]): AsyncIterable<Uint8Array> {
-  for (const part of chunks) yield Buffer.from(part)
-}
 const files = (): string[] =>
   readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile() && entry.name !== '.swarmdeck')

@@ -18,6 +18,7 @@ import { createFolderStorage } from './storage/folderStorage.ts'
 import type { BackupStorage } from './storage/storage.ts'
 import { createS3Storage } from './storage/s3Storage.ts'
 import { createSshStorage } from './storage/sshStorage.ts'
+import { toStream } from './toStream.ts'
 
 interface DestinationsDeps {
   readonly destinationStore: DestinationStore
@@ -258,8 +259,4 @@ export class Destinations {
       await this.#disconnect(name)
     }
   }
-}
-
-async function* toStream(text: string): AsyncIterable<Uint8Array> {
-  yield Buffer.from(text)
 }

@@ -6,7 +6,7 @@ import { runAction } from '../../../testing/actions/runAction.ts'
 import { fakeSwarm, type FakeSwarm } from '../../../testing/engine/fakeSwarm.ts'
 import { rawNode } from '../../../testing/engine/swarmObjects.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
-import { mockClock } from '../../../testing/actions/deadlinesFixture.ts'
+import { mockClock } from '../../../testing/fastClock.ts'
 
 let swarm: FakeSwarm | undefined
 afterEach(() => swarm?.close())

@@ -1,8 +1,8 @@
 // Chooses a replacement for each old node, and rewrites references to old nodes.
-import { imageLabelPrefix, readAppRecord, toAppRecordLabel } from '../../../shared/apps/appRecord.ts'
+import { isImageConstraint, readAppRecord, toAppRecordLabel } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import { eligibleNodes, labelKeyOf, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
+import { eligibleNodes, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { labelsOf } from '../apps/index.ts'
 import { pinConstraints } from '../backups/index.ts'
@@ -86,9 +86,6 @@ export const mapConstraints = (text: string, mapping: NodeMapping): string =>
     /(\bnode\.(?:id|hostname)\s*[=!]=\s*(?:\$\{\w+:?-)?)([\w.-]+)/gi,
     (_, prefix: string, reference: string) => prefix + mapReference(reference, mapping),
   )
-
-const isImageConstraint = (constraint: string): boolean =>
-  labelKeyOf(constraint)?.startsWith(imageLabelPrefix) === true
 
 /**
  * Returns the placement constraints, except the one that restricts an app to the nodes that have its

@@ -1,14 +1,14 @@
 import { expect, it, onTestFinished } from 'vitest'
 import { action } from '../../../shared/actions/index.ts'
-import { shortenTimeout } from '../../../testing/actions/deadlinesFixture.ts'
 import { runAction } from '../../../testing/actions/runAction.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
+import { startFastClock } from '../../../testing/fastClock.ts'
 
 it.each([{}, { ruleId: 'rule' }])(
   'sends no update if the registry never responds (caller: %j)',
   async (caller) => {
-    shortenTimeout(45_000)
+    onTestFinished(startFastClock())
     const Spec = {
       Name: 'web',
       Mode: { Replicated: {} },

@@ -20,8 +20,7 @@ import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { migrateVolume } from './migrateVolume.ts'
 import type { MigrateAction } from './migrationPlan.ts'
 import { previewMigration } from './migrationPreview.ts'
-import { mockClock } from '../../../testing/actions/deadlinesFixture.ts'
-import { startFastClock } from '../../../testing/fastClock.ts'
+import { mockClock, startFastClock } from '../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)
 

@@ -60,7 +60,7 @@ export async function migrateVolume(action: MigrateAction, context: ActionContex
       ),
     ),
     ...(pinned.length === 0 ? [] : [restartServicesStep(pinned, tools.replicaJournal)]),
-    ...plan.stops.map(checkServiceStep),
+    ...plan.stops.map(checkMigratedServiceStep),
     ...(action.removeOld
       ? plan.usage.instances.map(({ node }) => removeOldVolumeStep(node, volume, tools))
       : []),
@@ -181,7 +181,7 @@ async function waitForExit(
 }
 
 /** Verifies that a service starts with the new volume after being stopped for the migration. */
-const checkServiceStep = ({ id, name }: StoppedService): Step => ({
+const checkMigratedServiceStep = ({ id, name }: StoppedService): Step => ({
   title: `Check ${name}`,
   async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
     const result = yield* watch(tools, signal, watchServiceUpdate(id, false))

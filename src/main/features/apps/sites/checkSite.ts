@@ -5,7 +5,6 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { App, SiteCheck } from '../../../../shared/model/app.ts'
 import { isTooOldFor, readProxySettings } from '../../../../shared/apps/proxyService.ts'
 import { findSiteTargets } from '../../../../shared/network/siteTargets.ts'
-import { memoize } from '../../../../shared/util/memoize.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
@@ -15,6 +14,7 @@ import { portKey } from '../../../core/proxy/proxy.ts'
 import { isGatewayError, noDiagnostics, diagnoseSite, type Diagnostics, type Site } from './diagnoseSite.ts'
 import { readListeners } from '../watchPort.ts'
 import { findProxyOf, type ServiceSite } from './listSites.ts'
+import { findRunningNodes } from '../../../core/state/findRunningNodes.ts'
 
 export interface CheckTools {
   readonly engine: (signal: AbortSignal) => Promise<Engine>
@@ -133,15 +133,6 @@ function describeSite(
           },
   }
 }
-
-const findRunningNodes = memoize(
-  (tasks: ClusterState['tasks'], id: string | undefined) =>
-    new Set(
-      [...tasks.values()]
-        .filter(({ serviceId, phase }) => serviceId === id && phase === 'running')
-        .map(({ nodeId }) => nodeId),
-    ),
-)
 
 /** Runs only the checks needed to explain the probe result. A check that fails yields null. */
 async function collectDiagnostics(

@@ -19,10 +19,6 @@ export const damagedError = (cause?: unknown): AppError =>
     cause,
   })
 
-export async function* toStream(content: string | Buffer): Bytes {
-  yield Buffer.from(content)
-}
-
 export async function readAll(data: Bytes, maxBytes = MAX_DEFINITION_BYTES): Promise<Buffer> {
   const chunks: Uint8Array[] = []
   let bytes = 0

@@ -21,7 +21,6 @@ import {
   MAX_DEFINITION_BYTES,
   readAll,
   readDefinitionManifest,
-  toStream,
 } from './definitionFiles.ts'
 import {
   contentPath,
@@ -34,6 +33,7 @@ import {
   type Series,
 } from './definitionPaths.ts'
 import { countMissing } from './findGaps.ts'
+import { toStream } from '../toStream.ts'
 
 interface Deps {
   readonly backupStore: Pick<BackupStore, 'open' | 'passphraseOf' | 'list'>

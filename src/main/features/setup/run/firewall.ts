@@ -22,7 +22,7 @@ import type { RunContext, StepHandler } from './stepHandler.ts'
 const STEP_TIMEOUT_MS = 15 * 60_000
 
 /** The returned function accepts a node ID or the ID of a server in the setup. */
-const createHostGetter =
+const createSetupHostGetter =
   ({ spec, tools }: RunContext): GetNodeHost =>
   async (id, signal) => {
     const machine = spec.machines.find((each) => each.id === id || spec.nodeIds[each.id] === id)
@@ -45,7 +45,7 @@ export const allowServers: StepHandler = {
   timeoutMs: STEP_TIMEOUT_MS,
   cancelable: true,
   run: async (context) => {
-    const getHost = createHostGetter(context)
+    const getHost = createSetupHostGetter(context)
     const servers = listServers(context)
     const members = await listMembers(context)
     const lines: string[] = []
@@ -93,7 +93,7 @@ export const restrictPorts: StepHandler = {
   cancelable: true,
   run: async (context) => {
     const { spec, signal, report } = context
-    const getHost = createHostGetter(context)
+    const getHost = createSetupHostGetter(context)
     const nodeIds = spec.firewall?.machineIds.flatMap((id) => spec.nodeIds[id] ?? []) ?? []
     const engine = await managerEngine(context)
     try {
@@ -118,7 +118,7 @@ export const removePortRules: StepHandler = {
   timeoutMs: STEP_TIMEOUT_MS,
   cancelable: false,
   run: async (context) => {
-    const getHost = createHostGetter(context)
+    const getHost = createSetupHostGetter(context)
     const servers = listServers(context)
     const failures = [
       ...(await runOnNodes(

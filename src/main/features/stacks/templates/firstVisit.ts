@@ -7,6 +7,7 @@ import type { ClusterState } from '../../../core/state/clusterState.ts'
 import type { StoredRevision } from '../revisionTable.ts'
 import type { Origin, Template } from './template.ts'
 import { isDatabasePort } from '../../../../shared/databases/databasePorts.ts'
+import { findRunningNodes } from '../../../core/state/findRunningNodes.ts'
 
 /**
  * Returns the template settings of the last successful deploy, because a failed update may not be in effect.
@@ -39,7 +40,7 @@ export function describeFirstVisit(
     service.ports
       .filter(({ target }) => isPage(service, target) && !isDatabasePort(service, target))
       .flatMap((port) => {
-        const runsOn = port.mode === 'host' ? findRunningNodes(service, state) : null
+        const runsOn = port.mode === 'host' ? findRunningNodes(state.tasks, service.id) : null
         return portAddress(port, state.nodes.values(), runsOn)?.url ?? []
       }),
   )
@@ -48,10 +49,3 @@ export function describeFirstVisit(
     urls: [...services.flatMap((service) => findRoutes(service).map(({ url }) => url)), ...portUrls],
   }
 }
-
-const findRunningNodes = ({ id }: Service, { tasks }: Pick<ClusterState, 'tasks'>): Set<string> =>
-  new Set(
-    [...tasks.values()].flatMap(({ serviceId, phase, nodeId }) =>
-      serviceId === id && phase === 'running' ? (nodeId ?? []) : [],
-    ),
-  )

@@ -2,7 +2,7 @@
 // data behind.
 import { randomBytes } from 'node:crypto'
 import type { ActionOf } from '../../../../shared/actions/index.ts'
-import { imageLabelPrefix } from '../../../../shared/apps/appRecord.ts'
+import { isImageConstraint } from '../../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import { volumeKind } from '../../../../shared/storage/shareOptions.ts'
@@ -40,13 +40,6 @@ export interface MovePlan {
 const refuse = (message: string, hint: string): AppError => new AppError('engine.conflict', message, { hint })
 const nodeError = (message: string): AppError =>
   new AppError('input.invalid', message, { field: 'node', hint: 'Choose another node.' })
-
-/**
- * If an app's image is not in a registry, a node label marks the nodes that have the image. This detects
- * the constraint on that label.
- */
-export const isImageConstraint = (constraint: string): boolean =>
-  constraint.startsWith(`node.labels.${imageLabelPrefix}`)
 
 /** @param running the move that repeats its own checks, if any */
 export async function planMove(

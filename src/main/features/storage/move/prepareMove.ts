@@ -10,10 +10,11 @@ import { changeNode } from '../../nodes/index.ts'
 import { volumeExistsError } from '../checkVolumeName.ts'
 import { createVolume, inspectVolume } from '../volumeApi.ts'
 import { tooLargeError } from './fileList.ts'
-import { isImageConstraint, type MovePlan } from './movePlan.ts'
+import type { MovePlan } from './movePlan.ts'
 import { helperName, MOVE_LABEL, type Move, type Side } from './moveRecord.ts'
 import { openVolumeShell, runScript } from './volumeShell.ts'
 import { VolumeSync } from './volumeSync.ts'
+import { isImageConstraint } from '../../../../shared/apps/appRecord.ts'
 
 const FALLBACK_IMAGE = 'busybox:stable'
 /** Leaves room for the data that is written during the copy. */

@@ -10,8 +10,8 @@ import { changeService, readMountedTasks, specFacts } from '../../services/index
 import { addPin } from '../nodePin.ts'
 import { requestStop } from '../stopServices.ts'
 import { listVolumeContainers } from '../volumeApi.ts'
-import { isImageConstraint } from './movePlan.ts'
 import { placeSpec, type Move, type MovedService, type Side } from './moveRecord.ts'
+import { isImageConstraint } from '../../../../shared/apps/appRecord.ts'
 
 /** The interval is short, because the services are down while Swarmdeck polls. */
 const POLL_INTERVAL_MS = 20

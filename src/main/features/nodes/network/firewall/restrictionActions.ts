@@ -24,7 +24,7 @@ const getCommands = ({ ready, dataPathPort, lines }: RestrictionPlan): string[] 
   getRestrictCommands(String(getTrialSeconds(ready.length)), String(dataPathPort), lines)
 
 /** Node connections are available only after the cluster state has loaded. */
-async function createHostGetter(tools: ActionTools, signal: AbortSignal): Promise<GetNodeHost> {
+async function loadNodeHostGetter(tools: ActionTools, signal: AbortSignal): Promise<GetNodeHost> {
   await tools.clusterState(signal)
   return (id, deadline) => tools.nodeHost(id, deadline)
 }
@@ -55,7 +55,7 @@ function followStep(
 
 export const restrictPorts = defineAction<'cluster.restrictPorts'>({
   preview: async (action, { engine, tools, signal }) => {
-    const plan = await planRestriction(engine, await createHostGetter(tools, signal), action, signal)
+    const plan = await planRestriction(engine, await loadNodeHostGetter(tools, signal), action, signal)
     const extras = plan.lines.filter(isExtraLine).flatMap(parseLine)
     const addresses = plan.lines.filter((line) => !isExtraLine(line)).flatMap(parseLine)
     return {
@@ -85,7 +85,7 @@ export const restrictPorts = defineAction<'cluster.restrictPorts'>({
     }
   },
   run: async (action, { engine, tools, signal }) => {
-    const getHost = await createHostGetter(tools, signal)
+    const getHost = await loadNodeHostGetter(tools, signal)
     const plan = await planRestriction(engine, getHost, action, signal)
     return {
       target: { kind: 'cluster', id: null, name: tools.connection.name },
@@ -123,7 +123,7 @@ export const unrestrictPorts = defineAction<'cluster.unrestrictPorts'>({
     note: null,
   }),
   run: async (action, { engine, tools, signal }) => {
-    const getHost = await createHostGetter(tools, signal)
+    const getHost = await loadNodeHostGetter(tools, signal)
     const nodes = await listNodes(engine, signal)
     const follow = followStep('Remove the rules', async () => {
       let count = 0

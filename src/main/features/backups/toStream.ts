@@ -1,0 +1,3 @@
+export async function* toStream(...chunks: readonly (Uint8Array | string)[]): AsyncIterable<Uint8Array> {
+  for (const chunk of chunks) yield Buffer.from(chunk)
+}
