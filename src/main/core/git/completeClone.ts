@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { AppError } from '../../../shared/errors.ts'
 import { toPosixPath } from '../../../shared/text/localPath.ts'
-import type { Git } from './cloneGit.ts'
+import type { Git } from './runGit.ts'
 import { validateGitAddress, gitServerOf, isLocalRepository } from './gitAddress.ts'
 import { readGitIndex, type GitIndex } from './gitIndex.ts'
 

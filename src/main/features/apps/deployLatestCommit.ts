@@ -2,7 +2,7 @@
 import { action, type Action } from '../../../shared/actions/index.ts'
 import type { App } from '../../../shared/model/app.ts'
 import type { BuildContext, ExpiringStore } from '../images/index.ts'
-import type { GitDeps } from '../../core/git/cloneGit.ts'
+import type { GitDeps } from '../../core/git/runGit.ts'
 import { inspectSource } from './inspectSource.ts'
 
 export interface DeployLatestCommitDeps {

@@ -9,7 +9,7 @@ import {
 } from '../../../shared/model/stack.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { withInheritedVariables } from './inheritedVariables.ts'
-import type { GitDeps } from '../../core/git/cloneGit.ts'
+import type { GitDeps } from '../../core/git/runGit.ts'
 import { fetchNewestFiles, type NewestFiles } from './files/fetchNewestFiles.ts'
 import { readRepository } from './files/readRepository.ts'
 import type { PendingPlan } from './pendingPlans.ts'

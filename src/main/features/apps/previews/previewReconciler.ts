@@ -17,7 +17,7 @@ import type { PreviewMark, PreviewReport, PullRequest } from '../../../../shared
 import type { Service } from '../../../../shared/model/service.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { pluralize } from '../../../core/actions/consequence.ts'
-import type { Branches } from '../../../core/git/cloneGit.ts'
+import type { Branches } from '../../../core/git/queryGit.ts'
 import type { AppStore } from '../../../core/store/appStore.ts'
 import { shouldResumeDeploy } from '../recordBuild.ts'
 import type { FollowedBranch } from '../watchCommits.ts'

@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { PullRequest } from '../../../../shared/model/appPreview.ts'
 import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
-import type { GitDeps } from '../../../core/git/cloneGit.ts'
+import type { GitDeps } from '../../../core/git/runGit.ts'
 import { parseRepositoryUrl, redactUrl } from '../../../core/git/gitAddress.ts'
 
 /** Rendered as a link, so only HTTP and HTTPS URLs are allowed. */

@@ -1,7 +1,8 @@
 // Repository access for previews. The demo uses a fake implementation.
 import type { AppSource, AppOverrides } from '../../../../shared/model/app.ts'
 import type { PullRequest } from '../../../../shared/model/appPreview.ts'
-import { listBranches, type Branches, type GitDeps } from '../../../core/git/cloneGit.ts'
+import { listBranches, type Branches } from '../../../core/git/queryGit.ts'
+import type { GitDeps } from '../../../core/git/runGit.ts'
 import { inspectSource, type InspectedSource } from '../inspectSource.ts'
 import { getPullRequest, listOpenPullRequests } from './pullRequests.ts'
 

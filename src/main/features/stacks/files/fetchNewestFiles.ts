@@ -4,7 +4,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { stableStringify } from '../../../../shared/util/json.ts'
 import type { GitLocation, GitOrigin, StackFile, StackSource } from '../../../../shared/model/stack.ts'
 import { normalizeLineEndings } from '../../../core/platform/textFiles.ts'
-import type { Git, GitDeps } from '../../../core/git/cloneGit.ts'
+import type { Git, GitDeps } from '../../../core/git/runGit.ts'
 import {
   digestComposeFiles,
   readEarlierCommit,

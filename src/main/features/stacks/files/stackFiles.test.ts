@@ -15,13 +15,8 @@ import { dirname, join } from 'node:path'
 import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { loadStack } from '../../../core/compose/loadStack.ts'
 import { isWindows } from '../../../../testing/platform/platformFixture.ts'
-import {
-  getHeadCommit,
-  getLatestCommit,
-  listRecentCommits,
-  listRefs,
-  withClone,
-} from '../../../core/git/cloneGit.ts'
+import { withClone } from '../../../core/git/cloneGit.ts'
+import { getHeadCommit, getLatestCommit, listRecentCommits, listRefs } from '../../../core/git/queryGit.ts'
 import { readStackFolder } from './readStackFolder.ts'
 
 /** A private temporary folder, because other test files clone at the same time. */

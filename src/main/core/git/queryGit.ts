@@ -1,0 +1,149 @@
+// Reads the branches, tags and commits of a Git repository.
+import { tmpdir } from 'node:os'
+import { AppError } from '../../../shared/errors.ts'
+import { MAX_COMMITS, type RepositoryCommit, type RepositoryRefs } from '../../../shared/model/app.ts'
+import { validateGitAddress, redactUrl } from './gitAddress.ts'
+import { isPlainFolder, rejectPlainFolder } from './plainFolder.ts'
+import { createGitRunner, type GitDeps } from './runGit.ts'
+import { isPullRequestRef, validateRef, withHistory, type GitLocation } from './cloneGit.ts'
+
+/**
+ * Resolves a branch, a tag or the default branch to a commit without cloning.
+ * Errors: see `withClone`; also `git.failed` if the branch or tag does not exist.
+ */
+export async function getLatestCommit(
+  { url: inputUrl, ref }: Pick<GitLocation, 'url' | 'ref'>,
+  deps: GitDeps,
+  signal: AbortSignal,
+): Promise<string> {
+  if (/^[0-9a-f]{40}$/.test(ref)) return ref
+  const url = validateGitAddress(inputUrl)
+  validateRef(ref)
+  await rejectPlainFolder(url)
+  // Look up refs in the same order as `git clone --branch`. `^{}` resolves an annotated tag to its commit.
+  const names =
+    ref === '' || isPullRequestRef(ref)
+      ? [ref || 'HEAD']
+      : [`refs/heads/${ref}`, `refs/tags/${ref}^{}`, `refs/tags/${ref}`]
+  const git = createGitRunner(tmpdir(), deps, signal)
+  const output = await git(['ls-remote', '--', url, ...names], { url })
+  const found = new Map(
+    output.split('\n').map((line): [string, string] => {
+      const [commit = '', name = ''] = line.split('\t')
+      return [name, commit]
+    }),
+  )
+  const commit = names.map((name) => found.get(name)).find((each) => each !== undefined)
+  if (commit === undefined)
+    throw new AppError('git.failed', `${redactUrl(url)} has no branch or tag ${ref || 'HEAD'}.`, {
+      field: 'ref',
+    })
+  return commit
+}
+
+/** Sorted newest first. Errors: see `withClone`. */
+export const listRecentCommits = (
+  location: Pick<GitLocation, 'url' | 'ref'>,
+  deps: GitDeps,
+  signal: AbortSignal,
+): Promise<RepositoryCommit[]> =>
+  withHistory(location, { depth: MAX_COMMITS, filter: 'tree:0' }, deps, signal, async (git) =>
+    parseCommitLog(await git(['log', logFormat])),
+  )
+
+const logFormat = '--format=%H%x00%an%x00%cI%x00%s'
+
+const parseCommitLog = (output: string): RepositoryCommit[] =>
+  output
+    .split('\n')
+    .filter((line) => line !== '')
+    .map((line) => {
+      const [commit = '', by = '', at = '', subject = ''] = line.split('\0')
+      return { commit, by, at, subject }
+    })
+
+/**
+ * Returns the commits after `commit` that change any of `files`, newest first. Paths are relative to the
+ * repository root. The result is empty if `commit` is not in the branch's recent history, for example after
+ * a force push.
+ * Errors: see `getLatestCommit`.
+ */
+export const commitsSince = (
+  commit: string,
+  location: Pick<GitLocation, 'url' | 'ref'>,
+  files: readonly string[],
+  deps: GitDeps,
+  signal: AbortSignal,
+): Promise<RepositoryCommit[]> =>
+  withHistory(location, { depth: MAX_COMMITS, filter: 'blob:none' }, deps, signal, async (git) => {
+    const recent = (await git(['rev-list', 'HEAD'])).split('\n')
+    if (!recent.includes(commit)) return []
+    return parseCommitLog(
+      await git(['--literal-pathspecs', 'log', logFormat, `${commit}..HEAD`, '--', ...files]),
+    )
+  })
+
+/** Lists branch and tag names. A folder that is not a repository has none. Errors: see `getLatestCommit`. */
+export async function listRefs(
+  inputUrl: string,
+  deps: GitDeps,
+  signal: AbortSignal,
+): Promise<RepositoryRefs> {
+  const url = validateGitAddress(inputUrl)
+  if (await isPlainFolder(url)) return { head: '', branches: [], tags: [] }
+  const git = createGitRunner(tmpdir(), deps, signal)
+  const lines = (await git(['ls-remote', '--symref', '--', url], { url })).split('\n')
+  const named = (kind: string): string[] =>
+    lines.flatMap((line) => {
+      const name = line.split(`\trefs/${kind}/`)[1]
+      return name === undefined || name.endsWith('^{}') ? [] : [name]
+    })
+  const head = lines.find((line) => line.startsWith('ref: refs/heads/') && line.endsWith('\tHEAD'))
+  return {
+    head: head?.slice('ref: refs/heads/'.length, -'\tHEAD'.length) ?? '',
+    branches: named('heads'),
+    tags: named('tags').toReversed(),
+  }
+}
+
+export interface Branches {
+  /** The default branch, or empty if there is none. */
+  readonly head: string
+  /** The latest commit, by branch name. */
+  readonly commits: ReadonlyMap<string, string>
+}
+
+/**
+ * Errors: see `getLatestCommit`.
+ * @param only limits the query to this branch. A long list of branches is truncated and might not include
+ * it.
+ */
+export async function listBranches(
+  inputUrl: string,
+  deps: GitDeps,
+  signal: AbortSignal,
+  only?: string,
+): Promise<Branches> {
+  const url = validateGitAddress(inputUrl)
+  validateRef(only ?? '')
+  await rejectPlainFolder(url)
+  const git = createGitRunner(tmpdir(), deps, signal)
+  const output = await git(['ls-remote', '--symref', '--', url, 'HEAD', `refs/heads/${only ?? '*'}`], {
+    url,
+  })
+  const found = [...output.matchAll(/^([0-9a-f]+)\trefs\/heads\/(.+)\n/gm)]
+  return {
+    head: /^ref: refs\/heads\/(.+)\tHEAD$/m.exec(output)?.[1] ?? '',
+    commits: new Map(found.map(([, commit = '', name = '']) => [name, commit])),
+  }
+}
+
+export async function getHeadCommit(
+  root: string,
+  deps: GitDeps,
+  signal: AbortSignal,
+): Promise<RepositoryCommit> {
+  const output = await createGitRunner(root, deps, signal)(['log', '-1', '--format=%H%n%s%n%an%n%cI'])
+  const [commit = '', subject = '', by = '', at = ''] = output.split('\n')
+  return { commit, subject, by, at }
+}

@@ -1,0 +1,197 @@
+// Runs the local git executable without prompts, and converts its failures to application errors.
+import { AppError } from '../../../shared/errors.ts'
+import { shellQuote } from '../../../shared/text/shellQuote.ts'
+import { isProgramMissing, runProcess } from '../platform/processes.ts'
+import { gitServerOf, redactUrl } from './gitAddress.ts'
+
+export interface GitDeps {
+  readonly env: Readonly<Record<string, string | undefined>>
+  /** Returns the saved `USER:TOKEN` for a Git server such as `https://github.com`, or null. */
+  readonly gitLogin?: (origin: string) => string | null
+  /** Sends requests to the Git server's API; see `AppDeps.fetch`. */
+  readonly fetch?: typeof fetch
+}
+
+const QUERY_TIMEOUT_MS = 30_000
+
+/** Runs git and returns its stdout. `options.env` extends the default environment. */
+export type Git = (
+  args: readonly string[],
+  options?: Partial<Pick<RunOptions, 'env' | 'operation' | 'url' | 'fullOutput'>>,
+) => Promise<string>
+
+export const createGitRunner =
+  (folder: string, deps: GitDeps, signal: AbortSignal): Git =>
+  (args, options) => {
+    const limit = AbortSignal.any([signal, AbortSignal.timeout(QUERY_TIMEOUT_MS)])
+    return runGit(args, {
+      folder,
+      deps,
+      limit,
+      signal,
+      url: folder,
+      operation: 'read',
+      timeoutMs: QUERY_TIMEOUT_MS,
+      ...options,
+    })
+  }
+
+export interface RunOptions {
+  readonly folder: string
+  readonly deps: GitDeps
+  readonly limit: AbortSignal
+  readonly signal: AbortSignal
+  readonly url: string
+  /** The verb for error messages, as in "could not be cloned". */
+  readonly operation: 'cloned' | 'read' | 'written to'
+  readonly timeoutMs: number
+  readonly env?: Readonly<Record<string, string>>
+  /** Lifts the limit on the length of the output. */
+  readonly fullOutput?: true
+}
+
+/** Passes the credentials for this Git server in environment variables, which other users cannot read. */
+function getCredentialEnv(url: string, { env, gitLogin }: GitDeps): Record<string, string> {
+  const server = gitServerOf(url)
+  const login = server === null ? null : (gitLogin?.(server) ?? null)
+  if (login === null) return {}
+  const at = Number(env['GIT_CONFIG_COUNT'] ?? 0)
+  return {
+    GIT_CONFIG_COUNT: String(at + 1),
+    [`GIT_CONFIG_KEY_${at}`]: `http.${server}/.extraHeader`,
+    [`GIT_CONFIG_VALUE_${at}`]: `Authorization: Basic ${Buffer.from(login).toString('base64')}`,
+  }
+}
+
+/** Returns git's default ssh command with batch mode enabled, because no user is available to answer prompts. */
+async function sshCommand(env: GitDeps['env'], folder: string): Promise<string> {
+  const fallback = env['GIT_SSH'] === undefined ? 'ssh' : shellQuote(env['GIT_SSH'])
+  const command =
+    env['GIT_SSH_COMMAND'] ??
+    (await runProcess(['git', 'config', '--get', 'core.sshCommand'], { cwd: folder, env }).then(
+      ({ stdout }) => stdout.trim() || fallback,
+      () => fallback,
+    ))
+  return `${command} ${/plink/i.test(command) ? '-batch' : '-o BatchMode=yes'}`
+}
+
+/** Longer output is truncated at a line break. */
+const MAX_OUTPUT_CHARS = 100_000
+
+const GIT_OPTIONS = [
+  // A repository must not be able to run programs.
+  'core.hooksPath=/dev/null',
+  'protocol.ext.allow=never',
+  'core.fsmonitor=false',
+  // Keep LF line endings for the Linux nodes. Git for Windows converts to CRLF by default.
+  'core.autocrlf=false',
+  'core.eol=lf',
+  'core.longpaths=true',
+].flatMap((setting) => ['-c', setting])
+
+/** @returns stdout */
+export async function runGit(
+  args: readonly string[],
+  { folder, deps, limit, signal, url, operation, timeoutMs, env: options, fullOutput }: RunOptions,
+): Promise<string> {
+  const env = {
+    ...deps.env,
+    LC_ALL: 'C',
+    GIT_TERMINAL_PROMPT: '0',
+    // Disable Git Credential Manager's sign-in window. Its stored credentials still work.
+    GCM_INTERACTIVE: '0',
+    GIT_ASKPASS: '',
+    SSH_ASKPASS: '',
+    GIT_SSH_COMMAND: await sshCommand(deps.env, folder),
+    // Prevents a redirect from HTTPS to HTTP.
+    GIT_ALLOW_PROTOCOL: `https:ssh:git:file${/^http:/i.test(url) ? ':http' : ''}`,
+    // Fixed dates make the commit for a plain folder reproducible.
+    GIT_AUTHOR_DATE: '2000-01-01T00:00:00Z',
+    GIT_COMMITTER_DATE: '2000-01-01T00:00:00Z',
+    GIT_CONFIG_NOSYSTEM: deps.env['GIT_CONFIG_NOSYSTEM'] ?? '0',
+    ...getCredentialEnv(url, deps),
+    ...options,
+  }
+  const { code, stdout, stderr } = await runProcess(['git', ...GIT_OPTIONS, ...args], {
+    cwd: folder,
+    env,
+    signal: limit,
+  }).catch((cause: unknown) => {
+    throw isProgramMissing(cause)
+      ? new AppError('git.missing', 'Git was not found on this computer.', { cause })
+      : new AppError('git.failed', 'Git could not be started.', { cause })
+  })
+  if (signal.aborted) throw new AppError('cancelled', 'Cancelled.')
+  if (limit.aborted)
+    throw new AppError(
+      'git.failed',
+      `${redactUrl(url)} could not be ${operation} within ${timeoutMs / 1000} s.`,
+      {
+        hint: 'Check the network connection to the repository.',
+      },
+    )
+  const server = gitServerOf(url)
+  if (
+    code !== 0 &&
+    server !== null &&
+    /could not read Username|Authentication failed|error: 403/.test(stderr)
+  )
+    throw new AppError(
+      'git.loginNeeded',
+      deps.gitLogin?.(server)
+        ? `${server} rejected the saved credentials.`
+        : `${redactUrl(url)} is private or does not exist.`,
+      { field: 'url' },
+    )
+  if (code !== 0)
+    throw new AppError(
+      'git.failed',
+      `${redactUrl(url)} could not be ${operation}: ${parseFailureReason(stderr)}.`,
+      {
+        ...getSshHint(stderr, url),
+        details: { said: stderr.replaceAll(/\/\/[^/@\s]*@/g, '//…@') },
+      },
+    )
+  const isTooLong = stdout.length > MAX_OUTPUT_CHARS && fullOutput !== true
+  return isTooLong ? stdout.slice(0, stdout.lastIndexOf('\n', MAX_OUTPUT_CHARS) + 1) : stdout
+}
+
+/**
+ * Suggests a fix for an SSH failure. Swarmdeck suppresses SSH prompts, but the user can answer them by
+ * running ssh in a terminal.
+ */
+function getSshHint(stderr: string, url: string): { hint?: string } {
+  const test = `git ls-remote ${shellQuote(redactUrl(url))}`
+  const changed = /Host key for (\S+) has changed/.exec(stderr)?.[1]
+  if (changed !== undefined)
+    return {
+      hint: `Find out why the server’s key changed. If the change is expected, run this on the computer that runs Swarmdeck, then clone again: ssh-keygen -R ${shellQuote(changed)} && ${test}`,
+    }
+  if (stderr.includes('Host key verification failed'))
+    return {
+      hint: `Run this once on the computer that runs Swarmdeck, as the same user, and compare the fingerprint before you accept it: ${test}`,
+    }
+  if (/Permission denied \(.*publickey/.test(stderr))
+    return {
+      hint: `Add this computer’s public key to the Git server. If the key has a passphrase, load it with ssh-add. Then test it on this computer: ${test}`,
+    }
+  return {}
+}
+
+/** Extracts the cause from stderr. For connection failures, the cause is on the line before git's generic message. */
+function parseFailureReason(stderr: string): string {
+  const all = stderr
+    .split('\n')
+    .map((line) => line.trim())
+    .filter((line) => /[a-z]/i.test(line.replace(/^remote:/, '')))
+  const broken = all.findIndex((line) => line.includes('Could not read from remote repository'))
+  const lines = broken > 0 ? all.slice(0, broken) : all
+  const line =
+    (broken > 0 ? undefined : lines.findLast((each) => /^(fatal|error|remote|ERROR)/.test(each))) ??
+    lines.at(-1) ??
+    'Git gave no reason'
+  return line
+    .replace(/^(remote:\s*)?(fatal|error):\s*/i, '')
+    .replaceAll(/\/\/[^/@\s]*@/g, '//…@')
+    .replace(/\.$/, '')
+}
