@@ -1,5 +1,4 @@
-// Sends actions to Docker, tracks their progress until they finish, and records them in the audit log.
-import { setTimeout as pause } from 'node:timers/promises'
+// Sends actions to Docker, records them in the audit log, and cleans up running operations at shutdown.
 import {
   commandLine,
   type Action,
@@ -14,18 +13,14 @@ import type { Clusters } from '../../core/state/clusters.ts'
 import type { Log } from '../../core/deps.ts'
 import { shuttingDown, type WorkTracker } from '../../core/jobs/runningWork.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
-import type { AcceptedAction, FollowPlan, StepStatus } from '../../core/actions/acceptedAction.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import type { FollowStatus } from '../../core/actions/follower.ts'
 import type { ActionRegistry } from './actionRegistry.ts'
 import { createOperation } from './createOperation.ts'
 import { emptiesNode } from './interruptedOperations.ts'
 import type { DataGuard } from './dataGuard.ts'
-import { follow, type PolledPlan } from '../../core/actions/follow.ts'
-import { withSiteGuard } from '../../core/actions/siteGuard.ts'
 import { operationChanges, type OperationChange } from './operationChanges.ts'
 import { OperationList } from './operationList.ts'
-import { describePublishedUrls } from './publishedUrls.ts'
 import {
   describeLeftovers,
   describeOutcome,
@@ -34,6 +29,7 @@ import {
   type Cleanup,
 } from './quitCleanup.ts'
 import type { OperationJournal } from './operationJournal.ts'
+import { getUnrevertableChanges, ProgressTracker } from './progressTracker.ts'
 
 interface OperationsDeps {
   readonly clusters: Clusters
@@ -53,8 +49,6 @@ interface OperationsDeps {
  * down and still apply the change (seen with Docker 20.10 on a busy host).
  */
 const ACCEPT_TIMEOUT_MS = 100_000
-/** The delay allowed between Docker applying a change and responding to the request. */
-const RESPONSE_GRACE_MS = 500
 /** How long shutdown waits for Docker to respond to a request that was already sent. */
 const SHUTDOWN_ACCEPT_TIMEOUT_MS = 10_000
 
@@ -68,6 +62,7 @@ interface ActiveOperation extends Cleanup {
 export class Operations {
   readonly #deps: OperationsDeps
   readonly #list = new OperationList()
+  readonly #progress: ProgressTracker
   readonly #closing = new AbortController()
   readonly #stopAccepting = new AbortController()
   readonly #active = new Map<string, ActiveOperation>()
@@ -76,6 +71,7 @@ export class Operations {
 
   constructor(deps: OperationsDeps) {
     this.#deps = deps
+    this.#progress = new ProgressTracker(deps, this.#list)
     const { signal } = deps.work
     signal.addEventListener('abort', () => {
       for (const { id } of this.#list.all()) this.#list.detach(id, { reason: signal.reason })
@@ -164,7 +160,7 @@ export class Operations {
       this.clear(this.#list.findObsolete(now))
     })
     this.#tryWrite(() => accepted.onStart?.(operation.id))
-    this.#refresh(connectionId, accepted)
+    this.#progress.refresh(connectionId, accepted)
     if (accepted.follow.kind === 'nothing') {
       const { detail } = accepted.follow
       this.#list.update(operation.id, { state: 'converged', progress: null, detail, log: [detail] })
@@ -186,11 +182,14 @@ export class Operations {
         user: caller.user,
       })
       void work.track({ title, clusterName: name }, async () => {
-        await this.#runSteps(id, connectionId, accepted, steps, { signal: followSignal, note: writeJournal })
+        await this.#progress.runSteps(id, connectionId, accepted, steps, {
+          signal: followSignal,
+          writeJournal,
+        })
         await this.#afterSteps(id, connectionId)
       })
     } else if (accepted.follow.kind !== 'nothing') {
-      void this.#follow(operation.id, connectionId, accepted, accepted.follow, followSignal)
+      void this.#progress.follow(operation.id, connectionId, accepted, accepted.follow, followSignal)
     }
     return this.get(operation.id)
   }
@@ -292,148 +291,6 @@ export class Operations {
     else this.#tryWrite(() => unfinished.forget(id))
   }
 
-  async #follow(
-    id: string,
-    connectionId: string,
-    accepted: AcceptedAction,
-    plan: PolledPlan,
-    signal: AbortSignal,
-  ): Promise<void> {
-    const { clusters, log } = this.#deps
-    const clusterAccess = {
-      engine: (each: AbortSignal) => clusters.engine(connectionId, each),
-      nodes: () => clusters.get(connectionId).feed.state.nodes,
-    }
-    try {
-      const updates = follow(plan, accepted.target.name, clusterAccess, signal)
-      for await (const status of withSiteGuard(updates, accepted.siteGuard, signal)) {
-        if (signal.aborted) return
-        const next = status.state === 'superseded' ? await this.#findSuperseding(id) : null
-        const detail =
-          next === null ? status.detail : `Superseded by a later change in Swarmdeck: ${next.title}`
-        const reportedStatus = next === null ? status : { ...status, detail, log: [detail] }
-        if (reportedStatus.state === 'converged') await this.#verify(connectionId, accepted, signal)
-        this.#update(id, connectionId, reportedStatus)
-      }
-      this.#refresh(connectionId, accepted)
-    } catch (error) {
-      if (signal.aborted) return
-      const appError =
-        error instanceof AppError
-          ? error
-          : new AppError('internal', 'Swarmdeck could not track the progress of the operation.', {
-              cause: error,
-            })
-      log('warn', 'An operation could not be followed', {
-        operationId: id,
-        code: appError.code,
-        error: String(error),
-      })
-      this.#list.update(
-        id,
-        { state: 'failed', progress: null, detail: appError.message, log: [appError.message] },
-        appError,
-      )
-    }
-  }
-
-  async #runSteps(
-    id: string,
-    connectionId: string,
-    accepted: AcceptedAction,
-    { run }: Extract<FollowPlan, { kind: 'steps' }>,
-    { signal, note: writeJournal }: { readonly signal: AbortSignal; readonly note: () => void },
-  ): Promise<void> {
-    const { clusters, log } = this.#deps
-    const clusterAccess = {
-      engine: (each: AbortSignal) => clusters.engine(connectionId, each),
-      state: () => clusters.get(connectionId).feed.state,
-    }
-    try {
-      let journaledState = ''
-      for await (const status of run(clusterAccess, signal)) {
-        if (status.state === 'converged') await this.#verify(connectionId, accepted, signal)
-        this.#update(id, connectionId, status)
-        const now = [
-          ...status.steps.map((step) => step.state),
-          ...(getUnrevertableChanges(accepted) ?? []),
-        ].join()
-        if (now !== journaledState && status.state === 'running' && !signal.aborted) writeJournal()
-        journaledState = now
-      }
-      const { state, progress } = this.#list.get(id)
-      if (state === 'running') {
-        const detail = signal.aborted ? 'Stopped; the remaining steps were skipped' : 'All steps are done'
-        this.#list.update(id, {
-          state: signal.aborted ? 'stopped' : 'converged',
-          progress,
-          detail,
-          log: [detail],
-        })
-      }
-    } catch (error) {
-      const appError =
-        error instanceof AppError ? error : new AppError('internal', 'A step failed.', { cause: error })
-      const { progress } = this.#list.get(id)
-      if (signal.aborted && appError.code === 'cancelled') {
-        this.#list.update(id, {
-          state: 'stopped',
-          progress,
-          detail: appError.message,
-          log: [appError.message],
-        })
-        return this.#refresh(connectionId, accepted)
-      }
-      log('warn', 'An operation failed in one of its steps', {
-        operationId: id,
-        code: appError.code,
-        error: String(error),
-      })
-      this.#list.update(
-        id,
-        { state: 'failed', progress, detail: appError.message, log: [appError.message] },
-        appError,
-      )
-    }
-    this.#refresh(connectionId, accepted)
-  }
-
-  /** Runs the action's final check before success is reported. If the check throws, the caller fails the operation. */
-  async #verify(connectionId: string, { verify }: AcceptedAction, signal: AbortSignal): Promise<void> {
-    const { clusters } = this.#deps
-    const tools = {
-      engine: (each: AbortSignal) => clusters.engine(connectionId, each),
-      state: () => clusters.get(connectionId).feed.state,
-    }
-    await verify?.(tools, signal)
-  }
-
-  /** When a deploy converges, appends the URLs of its published ports to the log. */
-  #update(id: string, connectionId: string, status: FollowStatus | StepStatus): void {
-    const { clusters } = this.#deps
-    // Demo nodes have fictitious addresses.
-    const urls =
-      status.state === 'converged' && !clusters.connection(connectionId).demo
-        ? describePublishedUrls(this.get(id), clusters.get(connectionId).feed.state)
-        : null
-    this.#list.update(id, urls === null ? status : { ...status, log: [...status.log, urls] })
-  }
-
-  /**
-   * Finds a later operation on the same service or stack. This shows whether a newer change came from
-   * Swarmdeck or from another tool.
-   */
-  async #findSuperseding(id: string): Promise<Operation | null> {
-    // A poll can see a change before Docker has responded to the request that made it.
-    await pause(RESPONSE_GRACE_MS)
-    const { connectionId, target } = this.#list.get(id)
-    const all = this.#list.all()
-    const later = all.slice(all.findIndex((each) => each.id === id) + 1)
-    const hasSameTarget = ({ target: other }: Operation): boolean =>
-      other.id === target.id || (other.kind === 'stack' && target.name.startsWith(`${other.name}_`))
-    return later.find((each) => each.connectionId === connectionId && hasSameTarget(each)) ?? null
-  }
-
   /** A new action on the same target replaces any interrupted operation on it. */
   #clearInterrupted({ connectionId, target }: Operation): void {
     const interrupted = this.#list
@@ -470,17 +327,6 @@ export class Operations {
     return new AppError('internal', 'The action failed unexpectedly.', { cause: error })
   }
 
-  /** Refreshes the cluster state now, so that the change appears before the next poll. */
-  #refresh(connectionId: string, { target }: AcceptedAction): void {
-    try {
-      const { feed } = this.#deps.clusters.get(connectionId)
-      if (target.kind === 'cluster') feed.reread()
-      else feed.refresh(target.kind === 'service' ? (target.id ?? undefined) : undefined)
-    } catch {
-      // The connection has been removed, so there is nothing to refresh.
-    }
-  }
-
   /** A failed database write must not stop Swarmdeck from tracking a change that Docker has accepted. */
   #tryWrite<T>(write: () => T): T | null {
     try {
@@ -490,11 +336,6 @@ export class Operations {
       return null
     }
   }
-}
-
-/** Returns the changes that the next start cannot revert automatically. */
-function getUnrevertableChanges({ action, leftovers }: AcceptedAction): readonly string[] | undefined {
-  return action.kind === 'node.update' || action.kind === 'backup.restore' ? leftovers?.() : undefined
 }
 
 /** Returns the service if the action deploys a version of it in a single update. */

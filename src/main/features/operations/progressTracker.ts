@@ -1,0 +1,188 @@
+// Follows an accepted action until it finishes, and writes its progress to the operation list.
+import { setTimeout as pause } from 'node:timers/promises'
+import { AppError } from '../../../shared/errors.ts'
+import type { Operation } from '../../../shared/model/operation.ts'
+import type { Clusters } from '../../core/state/clusters.ts'
+import type { Log } from '../../core/deps.ts'
+import type { AcceptedAction, FollowPlan, StepStatus } from '../../core/actions/acceptedAction.ts'
+import type { FollowStatus } from '../../core/actions/follower.ts'
+import { follow, type PolledPlan } from '../../core/actions/follow.ts'
+import { withSiteGuard } from '../../core/actions/siteGuard.ts'
+import type { OperationList } from './operationList.ts'
+import { describePublishedUrls } from './publishedUrls.ts'
+
+/** The delay allowed between Docker applying a change and responding to the request. */
+const RESPONSE_GRACE_MS = 500
+
+interface ProgressTrackerDeps {
+  readonly clusters: Clusters
+  readonly log: Log
+}
+
+export class ProgressTracker {
+  readonly #deps: ProgressTrackerDeps
+  readonly #list: OperationList
+
+  constructor(deps: ProgressTrackerDeps, list: OperationList) {
+    this.#deps = deps
+    this.#list = list
+  }
+
+  async follow(
+    id: string,
+    connectionId: string,
+    accepted: AcceptedAction,
+    plan: PolledPlan,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { clusters, log } = this.#deps
+    const clusterAccess = {
+      engine: (each: AbortSignal) => clusters.engine(connectionId, each),
+      nodes: () => clusters.get(connectionId).feed.state.nodes,
+    }
+    try {
+      const updates = follow(plan, accepted.target.name, clusterAccess, signal)
+      for await (const status of withSiteGuard(updates, accepted.siteGuard, signal)) {
+        if (signal.aborted) return
+        const next = status.state === 'superseded' ? await this.#findSuperseding(id) : null
+        const detail =
+          next === null ? status.detail : `Superseded by a later change in Swarmdeck: ${next.title}`
+        const reportedStatus = next === null ? status : { ...status, detail, log: [detail] }
+        if (reportedStatus.state === 'converged') await this.#verify(connectionId, accepted, signal)
+        this.#update(id, connectionId, reportedStatus)
+      }
+      this.refresh(connectionId, accepted)
+    } catch (error) {
+      if (signal.aborted) return
+      const appError =
+        error instanceof AppError
+          ? error
+          : new AppError('internal', 'Swarmdeck could not track the progress of the operation.', {
+              cause: error,
+            })
+      log('warn', 'An operation could not be followed', {
+        operationId: id,
+        code: appError.code,
+        error: String(error),
+      })
+      this.#list.update(
+        id,
+        { state: 'failed', progress: null, detail: appError.message, log: [appError.message] },
+        appError,
+      )
+    }
+  }
+
+  async runSteps(
+    id: string,
+    connectionId: string,
+    accepted: AcceptedAction,
+    { run }: Extract<FollowPlan, { kind: 'steps' }>,
+    { signal, writeJournal }: { readonly signal: AbortSignal; readonly writeJournal: () => void },
+  ): Promise<void> {
+    const { clusters, log } = this.#deps
+    const clusterAccess = {
+      engine: (each: AbortSignal) => clusters.engine(connectionId, each),
+      state: () => clusters.get(connectionId).feed.state,
+    }
+    try {
+      let journaledState = ''
+      for await (const status of run(clusterAccess, signal)) {
+        if (status.state === 'converged') await this.#verify(connectionId, accepted, signal)
+        this.#update(id, connectionId, status)
+        const now = [
+          ...status.steps.map((step) => step.state),
+          ...(getUnrevertableChanges(accepted) ?? []),
+        ].join()
+        if (now !== journaledState && status.state === 'running' && !signal.aborted) writeJournal()
+        journaledState = now
+      }
+      const { state, progress } = this.#list.get(id)
+      if (state === 'running') {
+        const detail = signal.aborted ? 'Stopped; the remaining steps were skipped' : 'All steps are done'
+        this.#list.update(id, {
+          state: signal.aborted ? 'stopped' : 'converged',
+          progress,
+          detail,
+          log: [detail],
+        })
+      }
+    } catch (error) {
+      const appError =
+        error instanceof AppError ? error : new AppError('internal', 'A step failed.', { cause: error })
+      const { progress } = this.#list.get(id)
+      if (signal.aborted && appError.code === 'cancelled') {
+        this.#list.update(id, {
+          state: 'stopped',
+          progress,
+          detail: appError.message,
+          log: [appError.message],
+        })
+        return this.refresh(connectionId, accepted)
+      }
+      log('warn', 'An operation failed in one of its steps', {
+        operationId: id,
+        code: appError.code,
+        error: String(error),
+      })
+      this.#list.update(
+        id,
+        { state: 'failed', progress, detail: appError.message, log: [appError.message] },
+        appError,
+      )
+    }
+    this.refresh(connectionId, accepted)
+  }
+
+  /** Runs the action's final check before success is reported. If the check throws, the caller fails the operation. */
+  async #verify(connectionId: string, { verify }: AcceptedAction, signal: AbortSignal): Promise<void> {
+    const { clusters } = this.#deps
+    const tools = {
+      engine: (each: AbortSignal) => clusters.engine(connectionId, each),
+      state: () => clusters.get(connectionId).feed.state,
+    }
+    await verify?.(tools, signal)
+  }
+
+  /** When a deploy converges, appends the URLs of its published ports to the log. */
+  #update(id: string, connectionId: string, status: FollowStatus | StepStatus): void {
+    const { clusters } = this.#deps
+    // Demo nodes have fictitious addresses.
+    const urls =
+      status.state === 'converged' && !clusters.connection(connectionId).demo
+        ? describePublishedUrls(this.#list.get(id), clusters.get(connectionId).feed.state)
+        : null
+    this.#list.update(id, urls === null ? status : { ...status, log: [...status.log, urls] })
+  }
+
+  /**
+   * Finds a later operation on the same service or stack. This shows whether a newer change came from
+   * Swarmdeck or from another tool.
+   */
+  async #findSuperseding(id: string): Promise<Operation | null> {
+    // A poll can see a change before Docker has responded to the request that made it.
+    await pause(RESPONSE_GRACE_MS)
+    const { connectionId, target } = this.#list.get(id)
+    const all = this.#list.all()
+    const later = all.slice(all.findIndex((each) => each.id === id) + 1)
+    const hasSameTarget = ({ target: other }: Operation): boolean =>
+      other.id === target.id || (other.kind === 'stack' && target.name.startsWith(`${other.name}_`))
+    return later.find((each) => each.connectionId === connectionId && hasSameTarget(each)) ?? null
+  }
+
+  /** Refreshes the cluster state now, so that the change appears before the next poll. */
+  refresh(connectionId: string, { target }: AcceptedAction): void {
+    try {
+      const { feed } = this.#deps.clusters.get(connectionId)
+      if (target.kind === 'cluster') feed.reread()
+      else feed.refresh(target.kind === 'service' ? (target.id ?? undefined) : undefined)
+    } catch {
+      // The connection has been removed, so there is nothing to refresh.
+    }
+  }
+}
+
+/** Returns the changes that the next start cannot revert automatically. */
+export function getUnrevertableChanges({ action, leftovers }: AcceptedAction): readonly string[] | undefined {
+  return action.kind === 'node.update' || action.kind === 'backup.restore' ? leftovers?.() : undefined
+}
