@@ -62,6 +62,8 @@ export function createDefinitionSteps(capture: Capture, tools: BackupTools) {
   const { action, series } = capture
   let snapshot: SwarmSnapshot | undefined
   let summary = 'the cluster definition was not saved'
+  const warnings: string[] = []
+  const warn = (message: string): void => void warnings.push(message)
   const read: BatchItem = {
     title: 'Read the cluster definition',
     run: async (signal, steps) => {
@@ -77,7 +79,7 @@ export function createDefinitionSteps(capture: Capture, tools: BackupTools) {
         return { state: 'skipped', detail: 'The definition could not be read' } as const
       const context = { engine: await steps.engine(signal), tools, signal }
       const definition = yield* withTransferProgress('Saving the definition', null, (progress) =>
-        buildDefinition(capture, swarm, progress, context),
+        buildDefinition(capture, swarm, progress, warn, context),
       )
       const origin = { ruleId: series.ruleId, secretValues: action.secretValues === true }
       const added = await tools.definitions.add(action.destination, definition, origin, signal)
@@ -94,13 +96,14 @@ export function createDefinitionSteps(capture: Capture, tools: BackupTools) {
       return { state: 'done', detail } as const
     },
   }
-  return { read, save, describe: (): string => summary }
+  return { read, save, describe: (): string => [summary, ...warnings].join('. ') }
 }
 
 async function buildDefinition(
   { action, plan, series, written }: Capture,
   swarm: SwarmSnapshot,
   progress: TransferProgress,
+  warn: (message: string) => void,
   context: Context,
 ): Promise<ClusterDefinition> {
   const { tools, signal } = context
@@ -111,7 +114,7 @@ async function buildDefinition(
   const backups = await tools.copies.listOwn(destination, signal)
   const data = linkData({ plan, services, nodes: swarm.nodes, written, backups })
   const settings = tools.readSettings({ swarmId, stack, swarm, state, secretValues })
-  const secrets = await captureSecrets(swarm, secretValues, context)
+  const secrets = await captureSecrets(swarm, secretValues, warn, context)
   const storeImage: StoreImage = (imageId, read) =>
     tools.definitions.addImage(destination, series, { imageId, read: () => progress.count(read()) }, signal)
   const images = await saveImages({ ...swarm, ...data }, action.images === true ? storeImage : null, context)
@@ -133,10 +136,11 @@ async function buildDefinition(
 async function captureSecrets(
   { secrets, services }: SwarmSnapshot,
   includeValues: boolean,
+  warn: (message: string) => void,
   context: Context,
 ): Promise<Pick<ClusterDefinition, 'secrets' | 'gaps'>> {
   const stored = secrets.filter(({ spec }) => !getPath(spec, 'Driver', 'Name'))
-  const { values, problem } = await readSecretValues(includeValues ? stored : [], context)
+  const { values, problem } = await readSecretValues(includeValues ? stored : [], warn, context)
   const saved = secrets.map((each) => ({ ...each, value: values.get(each.id) ?? null }))
   if (!includeValues && stored.length > 0) {
     const names = formatList(

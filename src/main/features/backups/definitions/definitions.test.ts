@@ -3,11 +3,14 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
-import { afterAll, assert, beforeAll, expect, test } from 'vitest'
+import { afterAll, assert, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { getRequiredRole } from '../../../../shared/actions/index.ts'
+import { AppError } from '../../../../shared/errors.ts'
 import { decodeDefinition } from '../../../../testing/definitionFile.ts'
 import { startFastClock } from '../../../../testing/fastClock.ts'
 import { connectTestApp, formatOperation, type LabApp } from '../../../../testing/lab/labApp.ts'
+import * as containerExec from '../../../core/docker/containerExec.ts'
+import * as requests from '../../../core/docker/engineRequest.ts'
 import { createReplicaChangeStore } from '../../operations/replicaChangeStore.ts'
 import { DEMO_PASSPHRASE } from '../demoEncryption.ts'
 import { isDataPath, isManifestPath } from '../manifests.ts'
@@ -107,6 +110,44 @@ test(
     expect(services.find(({ id }) => id === service.id)?.spec).toMatchObject({
       Mode: { Replicated: { Replicas: 7 } },
     })
+  },
+  TIMEOUT_MS,
+)
+
+test.each([
+  ['engine.failed', 'converged', true],
+  ['engine.failed', 'stopped', true],
+  ['engine.notFound', 'converged', false],
+] as const)(
+  'reports a temporary service only if it may be left over (removal: %s, backup: %s)',
+  async (code, state, isReported) => {
+    const { action } = await setUp(`leftover-${state}-${isReported}`, 'auth')
+    const { execStream } = containerExec
+    const { engineRequest } = requests
+    onTestFinished(() => void vi.restoreAllMocks())
+    let isCreated = false
+    let name = ''
+    // The stack's own containers cannot read the secret, so the backup needs the temporary service.
+    vi.spyOn(containerExec, 'execStream').mockImplementation((engine, id, command, options) => {
+      if (command[0] === 'cat' && !isCreated) throw new Error('cat was not found')
+      return execStream(engine, id, command, options)
+    })
+    vi.spyOn(requests, 'engineRequest').mockImplementation(async (engine, request, signal) => {
+      if (request.path === '/services/create') {
+        isCreated = true
+        if (state === 'stopped')
+          await demo.app.handlers.actions.detach({ operationId: started.id }, demo.context)
+      }
+      const response = await engineRequest(engine, request, signal)
+      if (request.method !== 'DELETE' || !request.path.startsWith('/services/')) return response
+      name = request.path.slice('/services/'.length)
+      throw new AppError(code, 'The removal failed.')
+    })
+    const started = await demo.run({ ...action, secretValues: true })
+    const operation = await demo.until(started, (now) => now.state !== 'running', TIMEOUT_MS)
+    expect(operation.state, formatOperation(operation)).toBe(state)
+    expect(name).toMatch(/^swarmdeck-backup-/)
+    expect(operation.detail.includes(`docker service rm ${name}`)).toBe(isReported)
   },
   TIMEOUT_MS,
 )

@@ -14,6 +14,7 @@ import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
 import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 import { isAbandoned, scratchLabel, scratchLabels, scratchName } from '../scratchContainers.ts'
 import { findImage } from './saveImages.ts'
+import { finishRequest } from '../../../core/docker/finishRequest.ts'
 
 /**
  * The image of the temporary service that reads secrets. Never use an application's image for this, because
@@ -47,8 +48,15 @@ async function listTasks(
   return parseList(raw, about).map((each) => parseRecord(taskRecord, each, about))
 }
 
-/** Returns the base64-encoded values by secret ID. If some secrets could not be read, `problem` explains why. */
-export async function readSecretValues(secrets: readonly SavedObject[], context: ActionContext) {
+/**
+ * Returns the base64-encoded values by secret ID. If some secrets could not be read, `problem` explains why.
+ * Calls `warn` if the temporary service could not be removed, even if the backup was canceled.
+ */
+export async function readSecretValues(
+  secrets: readonly SavedObject[],
+  warn: (message: string) => void,
+  context: ActionContext,
+) {
   const values = new Map<string, string>()
   const unread = (): SavedObject[] => secrets.filter(({ id }) => !values.has(id))
   const readFrom = (tasks: readonly TaskRecord[]): Promise<void> => {
@@ -70,7 +78,7 @@ export async function readSecretValues(secrets: readonly SavedObject[], context:
   }
   try {
     if (secrets.length > 0) await readFrom(await listTasks({ 'desired-state': ['running'] }, context))
-    if (unread().length > 0) await withReader(unread(), readFrom, context)
+    if (unread().length > 0) await withReader(unread(), readFrom, warn, context)
     return { values, problem: 'No container returned the value.' }
   } catch (error) {
     context.signal.throwIfAborted()
@@ -105,6 +113,7 @@ async function readFile(
 async function withReader(
   secrets: readonly SavedObject[],
   read: (tasks: readonly TaskRecord[]) => Promise<void>,
+  warn: (message: string) => void,
   context: ActionContext,
 ): Promise<void> {
   const { engine, tools, signal } = context
@@ -141,12 +150,9 @@ async function withReader(
     },
   }
   try {
-    // Do not pass `signal`. If the request were aborted, Docker could still create the service after the cleanup
-    // has run.
-    await engineRequest(
-      engine,
-      { method: 'POST', path: '/services/create', body, about: `service ${name}` },
-      AbortSignal.timeout(REQUEST_TIMEOUT_MS),
+    const request = { method: 'POST', path: '/services/create', body, about: `service ${name}` } as const
+    await finishRequest(signal, (limit) =>
+      engineRequest(engine, request, AbortSignal.any([limit, AbortSignal.timeout(REQUEST_TIMEOUT_MS)])),
     )
     const [task] = await waitUntil({
       read: () => listTasks({ service: [name] }, context),
@@ -162,9 +168,13 @@ async function withReader(
       )
     await read([task])
   } finally {
-    // Ignore a failed removal, because the task exits on its own. After Swarmdeck restarts, the next backup
-    // removes the leftover service.
-    await removeService(engine, name, AbortSignal.timeout(REQUEST_TIMEOUT_MS)).catch(() => {})
+    await removeService(engine, name, AbortSignal.timeout(REQUEST_TIMEOUT_MS)).catch((error: unknown) => {
+      if (error instanceof AppError && error.code === 'engine.notFound') return
+      const reason = errorMessage(error).replace(/\.$/, '')
+      warn(
+        `The temporary service that reads secrets could not be removed: ${reason}. Run \`docker service rm ${name}\` on a manager`,
+      )
+    })
   }
 }
 
