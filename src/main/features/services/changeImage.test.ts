@@ -1,14 +1,16 @@
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { action } from '../../../shared/actions/index.ts'
 import { runAction } from '../../../testing/actions/runAction.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { startFastClock } from '../../../testing/fastClock.ts'
 
 it.each([{}, { ruleId: 'rule' }])(
   'sends no update if the registry never responds (caller: %j)',
   async (caller) => {
-    onTestFinished(startFastClock())
+    // Shorten the registry timeout. The fast clock would need two seconds to reach it.
+    const timeout = AbortSignal.timeout.bind(AbortSignal)
+    const spy = vi.spyOn(AbortSignal, 'timeout').mockImplementation((ms) => timeout(ms === 45_000 ? 50 : ms))
+    onTestFinished(() => spy.mockRestore())
     const Spec = {
       Name: 'web',
       Mode: { Replicated: {} },
