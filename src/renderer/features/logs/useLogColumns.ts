@@ -1,0 +1,39 @@
+import { useLocalStorage } from '@mantine/hooks'
+import { useMemo, useState } from 'react'
+import { z } from 'zod'
+import type { Service } from '../../../shared/model/service.ts'
+import { IncrementalColumns } from './lineFields.ts'
+import type { DisplayLine } from './logBuffer.ts'
+import type { LogTarget } from './logSource.ts'
+
+const columnChoiceSchema = z.object({ isOn: z.boolean(), chosen: z.array(z.string()).readonly() })
+
+/** The selected columns are saved separately for each stack, standalone service and node. */
+export function useLogColumns(
+  target: LogTarget,
+  targetServices: readonly Service[],
+  lines: readonly DisplayLine[],
+) {
+  const subject =
+    target.kind === 'node' ? target.id : (targetServices[0]?.stack ?? targetServices[0]?.name ?? '')
+  const [incremental] = useState(() => new IncrementalColumns())
+  const { all, isStructured, first } = useMemo(() => incremental.update(lines), [incremental, lines])
+  const [saved, setSaved] = useLocalStorage<z.infer<typeof columnChoiceSchema> | null>({
+    key: `swarmdeck.logColumns.${subject}`,
+    defaultValue: null,
+    getInitialValueInEffect: false,
+    deserialize: (text) => {
+      try {
+        return columnChoiceSchema.parse(JSON.parse(text ?? ''))
+      } catch {
+        return null
+      }
+    },
+  })
+  const { isOn, chosen } = saved ?? { isOn: isStructured, chosen: first }
+  const shown = useMemo(
+    () => (isOn && all.length > 0 ? all.filter(({ name }) => chosen.includes(name)) : null),
+    [isOn, all, chosen],
+  )
+  return { all, isOn, chosen, shown, onChange: setSaved }
+}

@@ -1,0 +1,61 @@
+// Provides the names, colors and legend items for the services and tasks that appear in a log.
+import { useMemo } from 'react'
+import type { Service } from '../../../shared/model/service.ts'
+import type { Task } from '../../../shared/model/task.ts'
+import { useCluster } from '../../api/cluster.ts'
+import { shortId } from '../../ui/format.ts'
+import { serviceItems, taskItems, withoutStack } from './legendItems.ts'
+import type { DisplayLine } from './logBuffer.ts'
+import type { LogTarget } from './logSource.ts'
+import type { LogStream } from './useLogStream.ts'
+
+export function useLogLabels(target: LogTarget, stream: LogStream) {
+  const { tasksByNode, tasksByService, nodesById, services } = useCluster()
+  const isMultiService = target.kind === 'stack' || target.kind === 'services'
+  const targetServices = useMemo(
+    () => services.filter(belongsToTarget(target, tasksByNode)),
+    [services, tasksByNode, target],
+  )
+  const tasksById = useMemo(() => {
+    const currentTasks = targetServices.flatMap(({ id }) => tasksByService.get(id) ?? [])
+    return new Map([...stream.tasks, ...currentTasks.map((task) => [task.id, task] as const)])
+  }, [stream.tasks, targetServices, tasksByService])
+  // The legend is not memoized, because the buffer's counts change between renders.
+  const legend = isMultiService
+    ? serviceItems(stream.buffer, targetServices)
+    : target.kind === 'node'
+      ? taskItems(
+          stream.buffer,
+          tasksById,
+          () => '',
+          (name) => name,
+        )
+      : taskItems(stream.buffer, tasksById, (id) => nodesById.get(id)?.hostname)
+  const colors = new Map(legend.map((item) => [item.id, item.color]))
+  const isOneStack = new Set(targetServices.map((service) => service.stack)).size <= 1
+  const taskName = (id: string) => {
+    const name = tasksById.get(id)?.name
+    if (name === undefined) return shortId(id)
+    return isOneStack ? withoutStack(name) : name
+  }
+  const targetName =
+    target.kind === 'task'
+      ? tasksById.get(target.id)?.name
+      : target.kind === 'stack'
+        ? target.id
+        : target.kind === 'node'
+          ? (nodesById.get(target.id)?.hostname ?? shortId(target.id))
+          : targetServices.map((service) => service.name).join('+')
+  const colorOf = (line: DisplayLine) =>
+    colors.get(isMultiService ? line.serviceId : line.taskId) ?? 'var(--sd-line-strong)'
+  return { isMultiService, targetServices, targetName, legend, taskName, colorOf }
+}
+
+const belongsToTarget =
+  (target: LogTarget, tasksByNode: ReadonlyMap<string, readonly Task[]>) =>
+  (service: Service): boolean => {
+    if (target.kind === 'stack') return service.stack === target.id
+    if (target.kind === 'node')
+      return tasksByNode.get(target.id)?.some((task) => task.serviceId === service.id) === true
+    return target.kind === 'services' ? target.ids.includes(service.id) : service.id === target.id
+  }
