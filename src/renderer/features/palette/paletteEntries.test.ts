@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import { applyChanges, emptySnapshot } from '../../api/applyChanges.ts'
 import { change, connection, node, service } from '../../../testing/renderer/apiFixtures.ts'
-import { paletteEntries, type PaletteClusterState } from './paletteEntries.ts'
+import type { PaletteClusterState } from './entryTypes.ts'
+import { paletteEntries } from './paletteEntries.ts'
 
 const createState = (id: string, readOnly = false): PaletteClusterState => ({
   ...applyChanges(emptySnapshot, [

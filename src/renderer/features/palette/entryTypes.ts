@@ -1,0 +1,47 @@
+// Defines the types and group names that all sources of palette entries share.
+import type { ActionInput } from '../../../shared/actions/index.ts'
+import type { TerminalTarget } from '../../../shared/model/terminal.ts'
+import type { ClusterSnapshot } from '../../api/cluster.ts'
+import type { Status } from '../../ui/status.ts'
+
+export type PaletteEffect =
+  | { readonly kind: 'open'; readonly to: string }
+  /** Opens a page and presses a button there. */
+  | { readonly kind: 'press'; readonly to: string; readonly button: string }
+  | { readonly kind: 'act'; readonly connectionId: string; readonly action: ActionInput }
+  | { readonly kind: 'command'; readonly command: PaletteCommand }
+  | { readonly kind: 'terminal'; readonly connectionId: string; readonly target: TerminalTarget }
+  /** Starts the setup wizard. It adds nodes to the given cluster, or creates a swarm if `connectionId` is null. */
+  | { readonly kind: 'setUp'; readonly connectionId: string | null }
+
+export type PaletteCommand = 'demo' | 'add' | 'schemeAuto' | 'schemeLight' | 'schemeDark'
+
+export interface PaletteEntry {
+  readonly id: string
+  readonly group: string
+  readonly label: string
+  /** Secondary text, usually the cluster name. */
+  readonly note: string
+  readonly status: Status | null
+  readonly effect: PaletteEffect
+  /** The equivalent keyboard shortcut. */
+  readonly keys?: readonly string[]
+}
+
+export type PaletteClusterState = Pick<
+  ClusterSnapshot,
+  'connection' | 'info' | 'nodes' | 'services' | 'networks' | 'tasksByNode' | 'tasksByService' | 'problem'
+>
+
+/** The names of the secrets, configs and volumes in the current cluster. They are not part of the cluster state. */
+export interface ExtraObjectNames {
+  readonly secrets: readonly string[]
+  readonly configs: readonly string[]
+  readonly volumes: readonly string[]
+}
+
+export const actionsGroup = 'Actions'
+export const terminalsGroup = 'Terminals'
+
+/** Adds an entry to the results. An entry with a lower `distance` matches better and is listed earlier. */
+export type AddEntry = (entry: PaletteEntry, distance: number) => void

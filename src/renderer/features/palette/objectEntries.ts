@@ -1,0 +1,94 @@
+// Builds the palette entries that open an object, such as a service, a node or a secret.
+import type { Connection } from '../../../shared/model/connection.ts'
+import { address } from '../../api/addresses.ts'
+import { nodeStatus, serviceStatus, type Status } from '../../ui/status.ts'
+import type { PaletteClusterState, ExtraObjectNames, AddEntry } from './entryTypes.ts'
+import { findMatches, type Searchable, type SearchMatch } from './search.ts'
+import { toSearchItem, serviceNames, nodeNames, stackNames, type SearchItem } from './searchItems.ts'
+
+type Find = <T extends Searchable>(items: Iterable<T>) => readonly SearchMatch<T>[]
+
+export function addObjectEntries(
+  state: PaletteClusterState,
+  find: Find,
+  words: readonly string[],
+  offer: AddEntry,
+): void {
+  const { connection, services, nodes, networks, tasksByNode } = state
+  const { id } = connection
+  const addMatches = <T>(
+    group: string,
+    found: readonly SearchMatch<SearchItem<T>>[],
+    to: (item: T) => string,
+    status: (item: T) => Status | null = () => null,
+  ): void => {
+    for (const { item, distance } of found) {
+      const { value, label, name, traits } = item
+      const matchesName = words.every((word) => name.includes(word))
+      const matchedTrait = matchesName
+        ? undefined
+        : traits.find((trait) => words.every((word) => trait.toLowerCase().includes(word)))
+      const note = matchedTrait === undefined ? connection.name : `${matchedTrait} · ${connection.name}`
+      const effect = { kind: 'open', to: to(value) } as const
+      offer({ id: `${group} ${effect.to}`, group, label, note, status: status(value), effect }, distance)
+    }
+  }
+  addMatches(
+    'Services',
+    find(serviceNames(services)),
+    ({ name }) => address.service(id, name),
+    (service) => serviceStatus(service).status,
+  )
+  addMatches(
+    'Nodes',
+    find(nodeNames(nodes)),
+    (node) => address.node(id, node.id),
+    (node) => nodeStatus(node, tasksByNode.get(node.id)?.length ?? 0).status,
+  )
+  addMatches('Stacks', find(stackNames(services)), (stack) => address.stack(id, stack))
+  addMatches('Tasks', findMatches(findTaskCandidates(state, words), words), ({ service, task }) =>
+    address.task(id, service, task),
+  )
+  addMatches('Networks', find(networks.map((each) => toSearchItem(each, each.name))), ({ name }) =>
+    address.network(id, name),
+  )
+}
+
+/** Returns tasks only if the query has a slot number or task ID. A plain service name should find the service. */
+function findTaskCandidates(
+  { services, tasksByService }: PaletteClusterState,
+  words: readonly string[],
+): readonly SearchItem<{ readonly service: string; readonly task: string }>[] {
+  const serviceNamePart = words.find((word) => /\.\d*$/.test(word))?.replace(/\.\d*$/, '')
+  const ids = words.filter((word) => /^[a-z0-9]{8,}$/.test(word))
+  if (serviceNamePart === undefined && ids.length === 0) return []
+  return services.flatMap((service) => {
+    const isMatch = serviceNamePart !== undefined && service.name.toLowerCase().includes(serviceNamePart)
+    if (!isMatch && ids.length === 0) return []
+    return (tasksByService.get(service.id) ?? []).flatMap((task) =>
+      task.phase === 'running' && (isMatch || ids.some((id) => task.id.startsWith(id)))
+        ? [toSearchItem({ service: service.name, task: task.id }, task.name, [`id ${task.id}`])]
+        : [],
+    )
+  })
+}
+
+export function addExtraObjectEntries(
+  { id, name: note }: Connection,
+  { secrets, configs, volumes }: ExtraObjectNames,
+  words: readonly string[],
+  offer: AddEntry,
+): void {
+  for (const [group, names, to] of [
+    ['Secrets', secrets, address.secret],
+    ['Configs', configs, address.config],
+    ['Volumes', volumes, address.volume],
+  ] as const)
+    for (const { item, distance } of findMatches(
+      names.map((name) => toSearchItem(name, name)),
+      words,
+    )) {
+      const effect = { kind: 'open', to: to(id, item.value) } as const
+      offer({ id: `${group} ${item.value}`, group, label: item.value, note, status: null, effect }, distance)
+    }
+}

@@ -1,0 +1,40 @@
+// Builds the palette entries that open a terminal on a node or in a running task.
+import type { TerminalTarget } from '../../../shared/model/terminal.ts'
+import { terminalsGroup, type PaletteEntry, type PaletteClusterState } from './entryTypes.ts'
+import { findMatches } from './search.ts'
+import { toSearchItem, serviceNames, nodeNames, isNameMatch } from './searchItems.ts'
+
+export function addTerminalEntries(
+  { connection, services, nodes, tasksByService }: PaletteClusterState,
+  words: readonly string[],
+  offer: (entry: PaletteEntry) => void,
+): void {
+  const add = (label: string, note: string, target: TerminalTarget): void =>
+    offer({
+      id: `terminal ${connection.id} ${target.id}`,
+      group: terminalsGroup,
+      label,
+      note,
+      status: null,
+      effect: { kind: 'terminal', connectionId: connection.id, target },
+      keys: ['T'],
+    })
+  const isRunning = ({ phase }: { readonly phase: string }): boolean => phase === 'running'
+  for (const { item } of findMatches(nodeNames(nodes), words).filter(isNameMatch))
+    add(`Terminal on ${item.label}`, connection.name, { kind: 'node', id: item.value.id })
+  const matchingServices = findMatches(
+    serviceNames(services),
+    words.map((word) => word.replace(/\.\d*$/, '')),
+    ({ value }) => tasksByService.get(value.id)?.some(isRunning) === true,
+  )
+  const tasks = matchingServices
+    .filter(isNameMatch)
+    .flatMap(({ item }) => (tasksByService.get(item.value.id) ?? []).filter(isRunning))
+  for (const { item } of findMatches(
+    tasks.map((task) => toSearchItem(task, task.name)),
+    words,
+  )) {
+    const node = nodes.find(({ id }) => id === item.value.nodeId)?.hostname ?? ''
+    add(`Terminal in ${item.label}`, `${node} · ${connection.name}`, { kind: 'task', id: item.value.id })
+  }
+}
