@@ -16,6 +16,8 @@ import type { PlanField } from '../../shared/model/stack.ts'
 import { ChangedSettings } from './ChangedSettings.tsx'
 import { CommandLine } from './CommandLine.tsx'
 import { ErrorNotice } from './ErrorNotice.tsx'
+import { useFormState } from './form/useFormState.ts'
+import { validIf } from './form/validation.ts'
 import { StatusGlyph } from './StatusGlyph.tsx'
 import { useDialogAnchor } from './useDialogAnchor.ts'
 import classes from './ConfirmDialog.module.css'
@@ -89,10 +91,13 @@ export function ConfirmForm({
   children,
   hasField = false,
 }: ConfirmFormProps) {
-  const [enteredName, setEnteredName] = useState('')
+  const form = useFormState({
+    initial: { enteredName: '' },
+    validate: (values) => validIf(typedName === null || values.enteredName.trim() === typedName, values),
+  })
+  const { enteredName } = form.values
   const footer = useDialogAnchor()
-  const isNameConfirmed = typedName === null || enteredName.trim() === typedName
-  const canConfirm = isNameConfirmed && !busy && !waiting && blocked === null
+  const canConfirm = form.isValid && !busy && !waiting && blocked === null
   // True if the user pressed Enter before the preview was ready.
   const [isQueued, setQueued] = useState(false)
   const submit = (event: FormEvent) => {
@@ -151,8 +156,7 @@ export function ConfirmForm({
               Type <code className={classes.typed}>{typedName}</code> to confirm
             </>
           }
-          value={enteredName}
-          onChange={(event) => setEnteredName(event.currentTarget.value)}
+          {...form.text('enteredName')}
           classNames={{ input: classes.mono ?? '' }}
           autoComplete="off"
           spellCheck={false}

@@ -7,6 +7,7 @@ import { isPreviewVolume, readPreviewMark } from '../../../shared/apps/appPrevie
 import type { Volume, VolumeInventory } from '../../../shared/model/volume.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useLiveCluster } from '../../api/cluster.ts'
+import { useFormState } from '../../ui/form/useFormState.ts'
 import { formatList } from '../../ui/format.ts'
 import typography from '../../ui/typography.module.css'
 import classes from '../stacks/StackPage.module.css'
@@ -31,7 +32,8 @@ interface VolumeOption {
 export function RemoveWithVolumesDialog({ action: removal, ...common }: RemoveWithVolumesDialogProps) {
   const { connectionId } = common
   const inventory = useVolumes(connectionId)
-  const [selectedKeys, setSelectedKeys] = useState<readonly string[]>([])
+  const form = useFormState<{ selectedKeys: readonly string[] }>({ initial: { selectedKeys: [] } })
+  const { selectedKeys } = form.values
   const service = useLiveCluster(connectionId)
     ?.get()
     .services.find(({ name }) => name === nameOf(removal))
@@ -68,7 +70,11 @@ export function RemoveWithVolumesDialog({ action: removal, ...common }: RemoveWi
               checked={selectedKeys.includes(key)}
               onChange={(event) => {
                 const { checked } = event.currentTarget
-                setSelectedKeys((last) => (checked ? [...last, key] : last.filter((each) => each !== key)))
+                form.set({
+                  selectedKeys: checked
+                    ? [...selectedKeys, key]
+                    : selectedKeys.filter((each) => each !== key),
+                })
               }}
             />
           ))}

@@ -2,11 +2,11 @@
 // the activity history.
 import { Radio, Stack } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
-import { useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useLiveCluster } from '../../api/cluster.ts'
 import { keys } from '../../api/queries.ts'
+import { useFormState } from '../../ui/form/useFormState.ts'
 import { imageParts } from '../../ui/format.ts'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { ActionForm } from './ActionForm.tsx'
@@ -44,20 +44,28 @@ export function RollbackDialog({ action, ...common }: RollbackDialogProps) {
   }).data
   const olderImages =
     service === undefined ? [] : findEarlierImages(events ?? [], service.image).slice(0, MAX_OLDER_IMAGES)
-  const [image, setImage] = useState('')
-  const [chosen, setChosen] = useState<readonly [ActionInput]>([action])
-  const choose = (image: string) => {
-    setImage(image)
-    setChosen([
-      image === '' || service === undefined
-        ? action
-        : { kind: 'service.image', service: service.name, image, from: service.image },
-    ])
-  }
+  // The form stores the whole action, so that `from` remains the image that was running when the user chose.
+  const form = useFormState<{ image: string; actions: readonly [ActionInput] }>({
+    initial: { image: '', actions: [action] },
+  })
+  const choose = (image: string) =>
+    form.set({
+      image,
+      actions: [
+        image === '' || service === undefined
+          ? action
+          : { kind: 'service.image', service: service.name, image, from: service.image },
+      ],
+    })
   return (
-    <ActionForm {...common} actions={chosen} confirm="Roll back" hasField={olderImages.length > 0}>
+    <ActionForm
+      {...common}
+      actions={form.values.actions}
+      confirm="Roll back"
+      hasField={olderImages.length > 0}
+    >
       {olderImages.length > 0 && (
-        <Radio.Group label="Roll back to" value={image} onChange={choose}>
+        <Radio.Group label="Roll back to" value={form.values.image} onChange={choose}>
           <Stack gap={4} mt={4}>
             <Radio value="" label="The previous version, with all its settings" data-autofocus />
             {olderImages.map((each) => (

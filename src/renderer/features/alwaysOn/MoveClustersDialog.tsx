@@ -11,6 +11,7 @@ import { useOperations } from '../../api/cluster.ts'
 import { errorData } from '../../api/followStream.ts'
 import { keys } from '../../api/queries.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { useFormState } from '../../ui/form/useFormState.ts'
 import { formatPlural } from '../../ui/format.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import type { DialogControl } from '../../ui/openDialog.tsx'
@@ -39,10 +40,12 @@ export function MoveClustersDialog({ host, control }: MoveClustersDialogProps) {
     gcTime: 0,
     retry: false,
   })
-  const [deselected, setDeselected] = useState<ReadonlySet<string>>(new Set())
+  const form = useFormState<{ deselected: ReadonlySet<string>; withHeartbeat: boolean }>({
+    initial: { deselected: new Set(), withHeartbeat: true },
+  })
+  const { deselected, withHeartbeat } = form.values
   const [outcomes, setOutcomes] = useState<ReadonlyMap<string, Outcome>>(new Map())
   const [phase, setPhase] = useState<'choosing' | 'moving' | 'stopping' | 'done'>('choosing')
-  const [withHeartbeat, setWithHeartbeat] = useState(true)
   const stop = useRef(new AbortController())
   const selected = (plans.data ?? []).filter((each) => canMove(each) && !deselected.has(each.connectionId))
 
@@ -87,7 +90,7 @@ export function MoveClustersDialog({ host, control }: MoveClustersDialogProps) {
                 const next = new Set(deselected)
                 if (checked) next.delete(plan.connectionId)
                 else next.add(plan.connectionId)
-                setDeselected(next)
+                form.set({ deselected: next })
               }}
             />
             <Result outcome={outcomes.get(plan.connectionId)} />
@@ -99,7 +102,7 @@ export function MoveClustersDialog({ host, control }: MoveClustersDialogProps) {
           plans={selected}
           host={host}
           heartbeat={withHeartbeat}
-          onHeartbeat={setWithHeartbeat}
+          onHeartbeat={form.field('withHeartbeat').onChange}
         />
       )}
       <div className={classes.footer}>

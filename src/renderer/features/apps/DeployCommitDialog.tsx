@@ -1,13 +1,14 @@
 // Dialog for deploying a specific commit. Reuses the commit's image if it exists, and builds one otherwise.
 import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
-import { useMemo, useRef, useState } from 'react'
+import { useMemo, useRef } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { App } from '../../../shared/model/app.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/followStream.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { useFormState } from '../../ui/form/useFormState.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import { ActionForm } from '../actions/ActionForm.tsx'
@@ -32,6 +33,13 @@ export const openDeployCommit = (props: DeployCommitProps): void =>
     680,
   )
 
+interface CommitValues {
+  readonly query: string
+  readonly selection: CommitChoice | null
+  /** True if the commit was built before, but its image has since been removed. */
+  readonly isImageMissing: boolean
+}
+
 function DeployCommitDialog({
   connectionId,
   app,
@@ -40,11 +48,9 @@ function DeployCommitDialog({
 }: DeployCommitProps & { readonly control: DialogControl }) {
   const client = useClient()
   const { source, type, port } = app
-  const [query, setQuery] = useState('')
-  const [selection, setSelection] = useState<CommitChoice | null>(null)
-  /** True if the commit was built before, but its image has since been removed. */
-  const [isImageMissing, setImageMissing] = useState(false)
-  const form = useRef<HTMLDivElement>(null)
+  const form = useFormState<CommitValues>({ initial: { query: '', selection: null, isImageMissing: false } })
+  const { query, selection, isImageMissing } = form.values
+  const formContainer = useRef<HTMLDivElement>(null)
   const suggestions = useQuery({
     queryKey: ['offers', connectionId, app.name],
     queryFn: ({ signal }) => client.apps.offers({ connectionId, app: app.name }, { signal }),
@@ -81,12 +87,8 @@ function DeployCommitDialog({
     if (suggestions.error !== null) void suggestions.refetch()
     if (needsInspection) void inspection.refetch()
   }
-  const choose = (choice: CommitChoice) => {
-    setSelection(choice)
-    setImageMissing(false)
-  }
   const buildAgain = (
-    <Button size="xs" variant="default" onClick={() => setImageMissing(true)}>
+    <Button size="xs" variant="default" onClick={() => form.set({ isImageMissing: true })}>
       Build it again
     </Button>
   )
@@ -100,10 +102,10 @@ function DeployCommitDialog({
         offers={suggestions.data ?? null}
         isLoading={suggestions.isFetching && suggestions.data === undefined}
         query={query}
-        onQueryChange={setQuery}
+        onQueryChange={form.field('query').onChange}
         chosen={selection}
-        onChoose={choose}
-        onEnter={() => form.current?.querySelector('form')?.requestSubmit()}
+        onChoose={(choice) => form.set({ selection: choice, isImageMissing: false })}
+        onEnter={() => formContainer.current?.querySelector('form')?.requestSubmit()}
         onEscape={control.close}
       />
       {needsInspection && inspection.isFetching && (
@@ -117,7 +119,7 @@ function DeployCommitDialog({
           The demo swarm cannot build images. Choose a commit that is already built.
         </p>
       )}
-      <div ref={form}>
+      <div ref={formContainer}>
         <ActionForm
           // Reset the preview and any error when the commit changes.
           key={`${selection?.kind} ${selection?.ref} ${isImageMissing}`}

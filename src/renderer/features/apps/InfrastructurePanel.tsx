@@ -1,7 +1,7 @@
 // Shows the infrastructure that all apps share: Traefik, registries, build nodes and commit polling.
 import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
-import { type ReactNode, useMemo, useState } from 'react'
+import { type ReactNode, useMemo } from 'react'
 import { Link } from 'react-router'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { App, AppCommits } from '../../../shared/model/app.ts'
@@ -17,6 +17,7 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { useCluster } from '../../api/cluster.ts'
 import { serviceInspectQuery } from '../../api/queries.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
+import { useFormState } from '../../ui/form/useFormState.ts'
 import { formatClock, formatList, formatPlural, imageParts } from '../../ui/format.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import { Panel } from '../../ui/Panel.tsx'
@@ -159,7 +160,8 @@ interface RegistryDialogProps {
 }
 
 function RegistryDialog({ connectionId, choices, control }: RegistryDialogProps) {
-  const [node, setNode] = useState(choices[0]?.hostname ?? '')
+  const form = useFormState({ initial: { node: choices[0]?.hostname ?? '' } })
+  const { node } = form.values
   const actions = useMemo<readonly [ActionInput]>(() => [{ kind: 'app.registry', node }], [node])
   return (
     <ActionForm
@@ -169,7 +171,7 @@ function RegistryDialog({ connectionId, choices, control }: RegistryDialogProps)
       confirm="Set up registry"
       isReady={node !== ''}
     >
-      <DataNodeField label="Node for the images" choices={choices} value={node} onChange={setNode} />
+      <DataNodeField label="Node for the images" choices={choices} {...form.field('node')} />
     </ActionForm>
   )
 }

@@ -18,7 +18,7 @@ import { errorData } from '../../api/followStream.ts'
 import { CommandLine } from '../../ui/CommandLine.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
-import { validate } from '../../ui/form/validation.ts'
+import { validate, validIf, type Validated } from '../../ui/form/validation.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import { ActionDialog } from '../actions/useActionDialog.tsx'
 import { BackUpDialog } from '../backups/BackUpDialog.tsx'
@@ -27,7 +27,7 @@ import { stacksOf } from './ruleChoices.ts'
 import { applyEditedActions, validateStep, toSteps, type RuleStep } from './ruleSteps.ts'
 import { StepFields, summaryOf, titleOf } from './StepFields.tsx'
 import { ApplyToRule } from './useSaveAsRule.tsx'
-import { InitialTrigger, useTrigger, type TriggerValues } from './useTrigger.ts'
+import { InitialTrigger, useTrigger, type TriggerState, type TriggerValues } from './useTrigger.ts'
 import { useTriggerKinds, TriggerFields } from './TriggerFields.tsx'
 import classes from './Automation.module.css'
 import dialog from '../../ui/DialogForm.module.css'
@@ -75,6 +75,27 @@ type Screen =
 
 const nameField = z.object({ name: automationRule.shape.name })
 
+const findCompatibleTriggers = (actions: RuleStep['actions']) =>
+  SPECIAL_TRIGGERS.filter(({ kind }) => actions.length === 1 && actions[0]?.kind === kind)
+
+const isValidStep = (step: RuleStep): boolean => Object.keys(validateStep(step)).length === 0
+
+/** Returns the trigger to save if the whole rule is valid. The steps and the trigger show their own field errors. */
+function validateRule(
+  name: string,
+  steps: readonly RuleStep[],
+  trigger: TriggerState,
+): Validated<AutomationDraft['when']> {
+  const actions = steps.flatMap((step) => step.actions)
+  const special = SPECIAL_TRIGGERS.find(({ value }) => value === trigger.values.kind)
+  const isIncompatible =
+    special !== undefined && actions.length > 0 && !findCompatibleTriggers(actions).includes(special)
+  const stepsError = steps.length === 0 ? 'Add at least one action.' : isIncompatible && special.error
+  const { errors } = validate(nameField, { name }, { steps: stepsError })
+  if (errors !== undefined || trigger.when === null) return { errors: errors ?? {} }
+  return validIf(steps.every(isValidStep), trigger.when)
+}
+
 const isSame = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b)
 
 interface RuleEditorProps {
@@ -87,17 +108,15 @@ export function RuleEditor({ rule, cluster, control }: RuleEditorProps) {
   const client = useClient()
   const connectionId = cluster.connection.id
   const [initialSteps] = useState<readonly RuleStep[]>(() => toSteps(rule.actions))
+  const triggerState = useTrigger(rule.when)
+  const trigger = triggerState.values.kind
   const form = useFormState({
     initial: { name: rule.name, overlap: rule.overlap, steps: initialSteps },
-    validate: (values) => validate(nameField, values),
+    validate: (values) => validateRule(values.name, values.steps, triggerState),
   })
   const { name, overlap, steps } = form.values
   const [screen, setScreen] = useState<Screen>({ kind: 'rule' })
-  const [isSubmitted, setSubmitted] = useState(false)
   const [isRemoving, setRemoving] = useState(false)
-  const triggerState = useTrigger(rule.when)
-  const [initialTrigger] = useState(triggerState.values)
-  const trigger = triggerState.values.kind
   const actions = steps.flatMap((step) => step.actions)
   // By default, alerts that fire while the rule is running are queued, so that none is missed.
   const chosenOverlap = overlap ?? (trigger === 'alert' ? 'wait' : 'skip')
@@ -151,10 +170,7 @@ export function RuleEditor({ rule, cluster, control }: RuleEditorProps) {
     formRef.current?.requestSubmit()
   }, [isParsing])
   const isDirty =
-    name !== rule.name ||
-    overlap !== rule.overlap ||
-    !isSame(triggerState.values, initialTrigger) ||
-    !isSame(actions, rule.actions)
+    name !== rule.name || overlap !== rule.overlap || triggerState.isDirty || !isSame(actions, rule.actions)
   // Escape or a click outside must not discard the draft.
   const isLocked = isDirty || screen.kind !== 'rule'
   const mainTitle = rule.id === undefined ? 'New rule' : 'Edit rule'
@@ -214,27 +230,16 @@ export function RuleEditor({ rule, cluster, control }: RuleEditorProps) {
   }
 
   const [first] = actions
-  const compatibleTriggers = SPECIAL_TRIGGERS.filter(
-    ({ kind }) => actions.length === 1 && first?.kind === kind,
-  )
+  const compatibleTriggers = findCompatibleTriggers(actions)
   const special = SPECIAL_TRIGGERS.find(({ value }) => value === trigger)
   const saveError = save.error === null ? null : errorData(save.error)
   const [errorField, errorIndex] = saveError?.field?.replace(/^to\./, '').split('.') ?? []
   const errorText = saveError === null ? undefined : `${saveError.message} ${saveError.hint}`
   const invalidAction = errorField === 'actions' ? actions[Number(errorIndex)] : undefined
-  const nameError = form.errors['name']
-  const listError =
-    steps.length === 0
-      ? 'Add at least one action.'
-      : special !== undefined && actions.length > 0 && !compatibleTriggers.includes(special)
-        ? special.error
-        : undefined
-  const stepErrors = steps.map(validateStep)
-  const hasValidSteps = stepErrors.every((errors) => Object.keys(errors).length === 0)
   const isFieldError = ['name', 'when', 'actions'].includes(errorField ?? '')
   const otherError = remove.error === null ? (isFieldError ? null : saveError) : errorData(remove.error)
   const actionsError =
-    listError ?? (errorField === 'actions' && invalidAction === undefined ? errorText : undefined)
+    form.errors['steps'] ?? (errorField === 'actions' && invalidAction === undefined ? errorText : undefined)
   const showFirstError = () => {
     const field = formRef.current?.querySelector<HTMLElement>('[aria-invalid="true"], [role="alert"]')
     field?.scrollIntoView({ block: 'center' })
@@ -244,10 +249,8 @@ export function RuleEditor({ rule, cluster, control }: RuleEditorProps) {
     event.preventDefault()
     submitsWhenParsed.current = isParsing
     if (isParsing) return
-    setSubmitted(true)
-    if (triggerState.when !== null && nameError === undefined && listError === undefined && hasValidSteps)
-      save.mutate(triggerState.when, { onError: () => requestAnimationFrame(showFirstError) })
-    else requestAnimationFrame(showFirstError)
+    form.submit((when) => save.mutate(when, { onError: () => requestAnimationFrame(showFirstError) }))
+    if (!form.isValid) requestAnimationFrame(showFirstError)
   }
   return (
     <form
@@ -260,7 +263,7 @@ export function RuleEditor({ rule, cluster, control }: RuleEditorProps) {
       <TextInput
         label="Name"
         {...form.text('name')}
-        error={nameError ?? (errorField === 'name' && errorText)}
+        error={form.errors['name'] ?? (errorField === 'name' && errorText)}
         data-autofocus
       />
       <div className={classes.steps} role="group" aria-label="Actions">
@@ -302,7 +305,7 @@ export function RuleEditor({ rule, cluster, control }: RuleEditorProps) {
               <StepFields
                 step={step}
                 cluster={cluster}
-                errors={isSubmitted ? (stepErrors[index] ?? {}) : {}}
+                errors={form.wasSubmitted ? validateStep(step) : {}}
                 isByLoad={trigger === 'load'}
                 onChange={(changed) => changeSteps(steps.with(index, changed))}
                 onOpenDialog={() => setScreen({ kind: 'step', step })}
@@ -333,7 +336,7 @@ export function RuleEditor({ rule, cluster, control }: RuleEditorProps) {
       />
       <TriggerFields
         trigger={triggerState}
-        isSubmitted={isSubmitted}
+        isSubmitted={form.wasSubmitted}
         scaleTarget={first?.kind === 'service.scale' ? { connectionId, service: first.service } : null}
       />
       {errorField === 'when' && <Input.Error role="alert">{errorText}</Input.Error>}
@@ -345,7 +348,9 @@ export function RuleEditor({ rule, cluster, control }: RuleEditorProps) {
           onChange={(value) => form.set({ overlap: value ?? 'skip' })}
         />
       )}
-      {trigger !== 'load' && hasValidSteps && <CommandLine commands={actions.flatMap(commandLine)} folded />}
+      {trigger !== 'load' && steps.every(isValidStep) && (
+        <CommandLine commands={actions.flatMap(commandLine)} folded />
+      )}
       {otherError !== null && <ErrorNotice error={otherError} />}
       <div className={`${dialog.foot} ${classes.footer}`}>
         <span className={dialog.note}>

@@ -1,12 +1,13 @@
 // Form state for a rule's trigger. The main process parses the schedule and computes its next run times.
 import { useDebouncedValue } from '@mantine/hooks'
 import { useQuery } from '@tanstack/react-query'
-import { createContext, useContext, useState } from 'react'
+import { createContext, useContext } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import { loadTrigger, type AutomationRule, type ByLoad } from '../../../shared/model/automation.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/followStream.ts'
 import { scheduleQuery } from '../../api/queries.ts'
+import { useFormState } from '../../ui/form/useFormState.ts'
 
 export interface TriggerValues {
   /** `now` runs the action immediately and creates no rule. */
@@ -22,6 +23,7 @@ export interface TriggerValues {
 
 export interface TriggerState {
   readonly values: TriggerValues
+  readonly isDirty: boolean
   readonly change: (changes: Partial<TriggerValues>) => void
   /** Null while the input is invalid or not parsed yet. */
   readonly when: AutomationRule['when'] | null
@@ -39,14 +41,17 @@ export const InitialTrigger = createContext<TriggerValues['kind']>('now')
 export function useTrigger(initial?: AutomationRule['when']): TriggerState {
   const client = useClient()
   const initialKind = useContext(InitialTrigger)
-  const [values, setValues] = useState<TriggerValues>({
-    kind: initial?.kind ?? initialKind,
-    text: initial?.kind === 'schedule' ? initial.words : 'daily at 03:00',
-    timeZone: initial?.kind === 'schedule' ? initial.timeZone : localTimeZone,
-    catchUp: initial?.kind !== 'schedule' || initial.catchUp,
-    alertRule: initial?.kind === 'alert' ? initial.rule : null,
-    load: initial?.kind === 'load' ? initial : { figure: 'cpu', target: 60, min: 2, max: 10 },
+  const form = useFormState<TriggerValues>({
+    initial: {
+      kind: initial?.kind ?? initialKind,
+      text: initial?.kind === 'schedule' ? initial.words : 'daily at 03:00',
+      timeZone: initial?.kind === 'schedule' ? initial.timeZone : localTimeZone,
+      catchUp: initial?.kind !== 'schedule' || initial.catchUp,
+      alertRule: initial?.kind === 'alert' ? initial.rule : null,
+      load: initial?.kind === 'load' ? initial : { figure: 'cpu', target: 60, min: 2, max: 10 },
+    },
   })
+  const { values } = form
   const { timeZone } = values
   const [text] = useDebouncedValue(values.text, SCHEDULE_DEBOUNCE_MS)
   const parsed = useQuery({ ...scheduleQuery(client, text, timeZone), enabled: values.kind === 'schedule' })
@@ -67,7 +72,8 @@ export function useTrigger(initial?: AutomationRule['when']): TriggerState {
   }
   return {
     values,
-    change: (changes) => setValues((current) => ({ ...current, ...changes })),
+    isDirty: form.isDirty,
+    change: form.set,
     when: buildTrigger(),
     next: values.kind === 'schedule' ? next : [],
     error:

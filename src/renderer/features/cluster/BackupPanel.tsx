@@ -2,7 +2,7 @@
 import { Checkbox, Radio, Button } from '@mantine/core'
 import { IconDownload } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
-import { useEffect, useMemo, useRef, useState } from 'react'
+import { useEffect, useMemo, useRef } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
@@ -11,6 +11,7 @@ import { errorData } from '../../api/followStream.ts'
 import { backupsQuery } from '../../api/queries.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { useFormState } from '../../ui/form/useFormState.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
@@ -121,9 +122,11 @@ interface BackUpDialogProps {
 
 function BackUpDialog({ connectionId, nodes, nodeId, control }: BackUpDialogProps) {
   const choices = useChoices(connectionId, nodes, nodeId, true)
-  const [selectedNode, setSelectedNode] = useState<string | null>(null)
-  const node = selectedNode ?? choices[0]?.reference ?? ''
-  const [consent, setConsent] = useState(false)
+  const form = useFormState({
+    initial: { node: '', consent: false },
+    suggested: { node: choices[0]?.reference ?? '' },
+  })
+  const { node, consent } = form.values
   const { holds: keepsQuorum } = describeBackupQuorum(
     choices.length,
     choices.filter((each) => each.reachable).length,
@@ -145,7 +148,7 @@ function BackUpDialog({ connectionId, nodes, nodeId, control }: BackUpDialogProp
       held={!keepsQuorum && !consent}
     >
       {choices.length > 1 && (
-        <Radio.Group label="Manager to back up" value={node} onChange={setSelectedNode}>
+        <Radio.Group label="Manager to back up" {...form.field('node')}>
           <div className={classes.choices}>
             {choices.map((choice, index) => (
               <Radio
@@ -163,8 +166,7 @@ function BackUpDialog({ connectionId, nodes, nodeId, control }: BackUpDialogProp
       {!keepsQuorum && (
         <Checkbox
           label="I accept that the swarm cannot be changed for a few seconds"
-          checked={consent}
-          onChange={(event) => setConsent(event.currentTarget.checked)}
+          {...form.checkbox('consent')}
         />
       )}
     </ActionForm>

@@ -1,6 +1,7 @@
 // Removes a database and, optionally, its data.
 import { Checkbox } from '@mantine/core'
-import { useMemo, useState } from 'react'
+import { useMemo } from 'react'
+import { useFormState } from '../../ui/form/useFormState.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import { ActionForm } from '../actions/ActionForm.tsx'
 
@@ -16,7 +17,8 @@ interface RemoveDatabaseDialogProps {
 }
 
 function RemoveDatabaseDialog({ connectionId, service, control }: RemoveDatabaseDialogProps) {
-  const [withData, setWithData] = useState(false)
+  const form = useFormState({ initial: { withData: false } })
+  const { withData } = form.values
   const actions = useMemo(
     () => [{ kind: 'database.remove', service, withData }] as const,
     [service, withData],
@@ -30,11 +32,7 @@ function RemoveDatabaseDialog({ connectionId, service, control }: RemoveDatabase
       confirm={`Remove ${service}`}
       hasField={false}
     >
-      <Checkbox
-        label="Also delete its volumes and password"
-        checked={withData}
-        onChange={(event) => setWithData(event.currentTarget.checked)}
-      />
+      <Checkbox label="Also delete its volumes and password" {...form.checkbox('withData')} />
     </ActionForm>
   )
 }

@@ -19,6 +19,7 @@ import { useApi, useClient } from '../../api/ApiProvider.tsx'
 import { followStream } from '../../api/followStream.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { Dash } from '../../ui/Dash.tsx'
+import { useFormState } from '../../ui/form/useFormState.ts'
 import { formatAge, formatBytes, formatPlural } from '../../ui/format.ts'
 import { ImageName } from '../../ui/ImageName.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
@@ -48,8 +49,10 @@ interface Disk {
 }
 
 export function FreeSpaceDialog({ connectionId, control }: FreeSpaceDialogProps) {
-  const [options, setOptions] = useState<PruneOptions>(defaultPruneOptions)
-  const [excluded, setExcluded] = useState<ReadonlySet<string>>(new Set())
+  const form = useFormState<{ options: PruneOptions; excluded: ReadonlySet<string> }>({
+    initial: { options: defaultPruneOptions, excluded: new Set() },
+  })
+  const { options, excluded } = form.values
   const [selectedNodeId, setSelectedNodeId] = useState<string | null>(null)
   const { reading, isReading, error } = useImages(connectionId, options.volumes)
   const disks = useDisks(connectionId)
@@ -87,7 +90,7 @@ export function FreeSpaceDialog({ connectionId, control }: FreeSpaceDialogProps)
   })
   const run = useRunActions(connectionId, control.close)
   const blocked = useDialogBlock(connectionId, [action('')])
-  const change = (patch: Partial<PruneOptions>): void => setOptions((before) => ({ ...before, ...patch }))
+  const change = (patch: Partial<PruneOptions>): void => form.set({ options: { ...options, ...patch } })
   const shown = plans.find(({ nodeId }) => nodeId === selectedNodeId) ?? plans[0]
   const isReady = reading !== null && reading.ended
   return (
@@ -135,7 +138,7 @@ export function FreeSpaceDialog({ connectionId, control }: FreeSpaceDialogProps)
               missing={reading.nodes.filter(({ state }) => state === 'failed')}
               disks={disks}
               excluded={excluded}
-              onExcludedChange={setExcluded}
+              onExcludedChange={form.field('excluded').onChange}
               shown={shown?.nodeId ?? ''}
               onShow={setSelectedNodeId}
             />

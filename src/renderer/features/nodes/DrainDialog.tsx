@@ -3,6 +3,7 @@ import { useDidUpdate } from '@mantine/hooks'
 import { useMemo, useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
+import { useFormState } from '../../ui/form/useFormState.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { withoutPreconditions } from '../actions/withoutPreconditions.ts'
 import { MoveDialog } from '../services/MoveDialog.tsx'
@@ -22,7 +23,8 @@ export interface DrainDialogProps {
 
 export function DrainDialog({ actions: requested, ...common }: DrainDialogProps) {
   const [baseActions, setBaseActions] = useState(requested)
-  const [scaleUpFirst, setScaleUpFirst] = useState(requested[0].scaleUpFirst ?? false)
+  const form = useFormState({ initial: { scaleUpFirst: requested[0].scaleUpFirst ?? false } })
+  const { scaleUpFirst } = form.values
   const actions = useMemo<readonly [Drain, ...Drain[]]>(() => {
     const [first, ...rest] = withBulkNodeIds(baseActions)
     return [{ ...first, scaleUpFirst }, ...rest.map((each) => ({ ...each, scaleUpFirst }))]
@@ -72,8 +74,7 @@ export function DrainDialog({ actions: requested, ...common }: DrainDialogProps)
             <Switch
               label="Start a second task first"
               description="Avoids downtime for services that run only on this node. The extra task is removed after the drain."
-              checked={scaleUpFirst}
-              onChange={(event) => setScaleUpFirst(event.currentTarget.checked)}
+              {...form.checkbox('scaleUpFirst')}
             />
           )}
           {!isLater && <DrainMoves {...moves} onMove={setServiceToMove} />}

@@ -1,7 +1,8 @@
 // Lets the user choose which services to restart in order to redistribute their tasks.
 import { Checkbox } from '@mantine/core'
-import { useMemo, useState } from 'react'
+import { useMemo } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
+import { useFormState } from '../../ui/form/useFormState.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import classes from './RebalanceDialog.module.css'
 
@@ -16,18 +17,18 @@ export interface RebalanceDialogProps {
 }
 
 export function RebalanceDialog({ action: requested, ...common }: RebalanceDialogProps) {
-  const [excluded, setExcluded] = useState<ReadonlySet<string>>(new Set())
+  const form = useFormState<{ excluded: ReadonlySet<string> }>({ initial: { excluded: new Set() } })
+  const { excluded } = form.values
   const { services } = requested
   const actions = useMemo<readonly [Rebalance]>(
     () => [{ ...requested, services: services.filter((each) => !excluded.has(each)) }],
     [requested, services, excluded],
   )
-  const toggle = (name: string) =>
-    setExcluded((before) => {
-      const next = new Set(before)
-      if (!next.delete(name)) next.add(name)
-      return next
-    })
+  const toggle = (name: string) => {
+    const next = new Set(excluded)
+    if (!next.delete(name)) next.add(name)
+    form.set({ excluded: next })
+  }
   const hasSelection = excluded.size < services.length
   return (
     <ActionForm

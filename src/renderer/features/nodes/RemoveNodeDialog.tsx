@@ -1,6 +1,7 @@
 // Removes nodes from the swarm. Offers a forced removal if a node cannot be reached.
-import { useMemo, useState } from 'react'
+import { useMemo } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
+import { useFormState } from '../../ui/form/useFormState.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { createForceSlots } from './ForceCheckbox.tsx'
 import { withBulkNodeIds } from './withBulkNodeIds.ts'
@@ -17,14 +18,15 @@ export interface RemoveNodeDialogProps {
 }
 
 export function RemoveNodeDialog({ actions: requested, ...common }: RemoveNodeDialogProps) {
-  const [force, setForce] = useState(requested[0].force ?? false)
+  const form = useFormState({ initial: { force: requested[0].force ?? false } })
+  const { force } = form.values
   const actions = useMemo<readonly [Remove, ...Remove[]]>(() => {
     const [first, ...rest] = withBulkNodeIds(requested)
     return [{ ...first, force }, ...rest.map((each) => ({ ...each, force }))]
   }, [requested, force])
   const forceSlots = createForceSlots({
     force,
-    onChange: setForce,
+    onChange: form.field('force').onChange,
     label: 'Remove it by force',
     consequence: 'The node is removed from the swarm, but still considers itself a member.',
   })

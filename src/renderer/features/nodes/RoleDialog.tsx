@@ -2,6 +2,7 @@
 // node's name.
 import { useMemo, useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
+import { useFormState } from '../../ui/form/useFormState.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { withoutPreconditions } from '../actions/withoutPreconditions.ts'
 import { createForceSlots } from './ForceCheckbox.tsx'
@@ -18,11 +19,12 @@ export interface RoleDialogProps {
 
 export function RoleDialog({ action: requested, ...common }: RoleDialogProps) {
   const [baseAction, setBaseAction] = useState(requested)
-  const [force, setForce] = useState(requested.force ?? false)
+  const form = useFormState({ initial: { force: requested.force ?? false } })
+  const { force } = form.values
   const actions = useMemo<readonly [ChangeRole]>(() => [{ ...baseAction, force }], [baseAction, force])
   const forceSlots = createForceSlots({
     force,
-    onChange: setForce,
+    onChange: form.field('force').onChange,
     label: `${requested.role === 'manager' ? 'Promote' : 'Demote'} anyway`,
     consequence: 'The swarm may become unable to accept any changes.',
   })

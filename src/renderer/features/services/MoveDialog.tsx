@@ -1,8 +1,8 @@
 // Moves a service to another node together with its local volumes.
 import { Group, Select, TextInput } from '@mantine/core'
-import { useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { ClusterContext, nodeOf, serviceOf, useCluster, useLiveCluster } from '../../api/cluster.ts'
+import { useFormState } from '../../ui/form/useFormState.ts'
 import type { ActionFormProps } from '../actions/ActionForm.tsx'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { useFreeDisk } from '../stacks/templates/useFreeDisk.ts'
@@ -32,10 +32,13 @@ function MoveForm({ action, draining = [], ...props }: MoveDialogProps) {
     draining,
   })
   const available = targets.filter(({ disabled }) => !disabled)
-  const [node, setNode] = useState(
-    action.node === '' && available.length === 1 ? (available[0]?.value ?? '') : action.node,
-  )
-  const [image, setImage] = useState(action.image ?? '')
+  const form = useFormState({
+    initial: {
+      node: action.node === '' && available.length === 1 ? (available[0]?.value ?? '') : action.node,
+      image: action.image ?? '',
+    },
+  })
+  const { node, image } = form.values
   const title = `Move ${service?.name ?? action.service}`
   return (
     <DraftActionForm
@@ -51,7 +54,7 @@ function MoveForm({ action, draining = [], ...props }: MoveDialogProps) {
           placeholder="Choose a node"
           data={targets}
           value={nodeOf(state, node)?.id ?? null}
-          onChange={(id) => setNode(id ?? '')}
+          onChange={(id) => form.set({ node: id ?? '' })}
           error={available.length === 0 && 'No other node is available. Add or activate a node first.'}
           // Choosing a node with Enter must not confirm a preview that is still loading.
           onKeyDown={(event) => event.key === 'Enter' && event.stopPropagation()}
@@ -62,8 +65,7 @@ function MoveForm({ action, draining = [], ...props }: MoveDialogProps) {
         <TextInput
           label="Helper image for the copy"
           placeholder="Automatic"
-          value={image}
-          onChange={(event) => setImage(event.currentTarget.value)}
+          {...form.text('image')}
           spellCheck={false}
         />
       </Group>

@@ -12,6 +12,7 @@ import { errorData } from '../../api/followStream.ts'
 import { keys } from '../../api/queries.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { useFormState } from '../../ui/form/useFormState.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { SimpleTable } from '../../ui/SimpleTable.tsx'
@@ -209,7 +210,8 @@ interface TakeDownDialogProps {
 }
 
 function TakeDownDialog({ connectionId, project, control }: TakeDownDialogProps) {
-  const [volumes, setVolumes] = useState(false)
+  const form = useFormState({ initial: { volumes: false } })
+  const { volumes } = form.values
   const actions = useMemo<readonly [ActionInput]>(
     () => [{ kind: 'compose.down', project, volumes }],
     [project, volumes],
@@ -224,11 +226,7 @@ function TakeDownDialog({ connectionId, project, control }: TakeDownDialogProps)
       provisional={`Take ${project} down`}
       hasField={false}
     >
-      <Checkbox
-        label="Also remove the project’s volumes"
-        checked={volumes}
-        onChange={(event) => setVolumes(event.currentTarget.checked)}
-      />
+      <Checkbox label="Also remove the project’s volumes" {...form.checkbox('volumes')} />
     </ActionForm>
   )
 }

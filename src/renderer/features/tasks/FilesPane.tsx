@@ -3,7 +3,7 @@ import { ActionIcon, Button, Menu, TextInput, Tooltip } from '@mantine/core'
 import { useFileDialog } from '@mantine/hooks'
 import { IconArrowUp, IconDownload, IconFile, IconFolder, IconLink, IconUpload } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
-import { useMemo, useState, type DragEvent, type FormEvent } from 'react'
+import { useMemo, useState, type DragEvent } from 'react'
 import { useSearchParams } from 'react-router'
 import { AppError, type AppErrorData } from '../../../shared/errors.ts'
 import {
@@ -22,6 +22,7 @@ import { keys } from '../../api/queries.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
+import { useFormState } from '../../ui/form/useFormState.ts'
 import { formatBytes, formatCount, formatList, formatPlural } from '../../ui/format.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { LoadError } from '../../ui/Page.tsx'
@@ -191,18 +192,13 @@ const folderKey = (connectionId: string, taskId: string, path: string) =>
   [...keys.connection(connectionId), 'files', taskId, path] as const
 
 function PathField({ path, onOpen }: { readonly path: string; readonly onOpen: (path: string) => void }) {
-  const [text, setText] = useState(path)
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    onOpen(text)
-  }
+  const form = useFormState({ initial: { path } })
   return (
-    <form onSubmit={submit} className={classes.path}>
+    <form onSubmit={form.onSubmit((values) => onOpen(values.path))} className={classes.path}>
       <TextInput
         aria-label="Folder"
-        value={text}
-        onChange={(event) => setText(event.currentTarget.value)}
-        onBlur={() => setText(path)}
+        {...form.text('path')}
+        onBlur={() => form.set({ path })}
         spellCheck={false}
         autoComplete="off"
         classNames={{ input: classes.mono ?? '' }}

@@ -47,7 +47,10 @@ export interface FormState<Values, Data = Values> {
   /** Undefined while the values are invalid. */
   readonly data: Data | undefined
   readonly isValid: boolean
+  /** The comparison with the initial values does not detect changes to a Set or a Map. */
   readonly isDirty: boolean
+  /** True after the first attempt to submit, even if the values were invalid. */
+  readonly wasSubmitted: boolean
   readonly isPending: boolean
   /** The errors to show now. */
   readonly errors: FieldErrors
@@ -156,6 +159,7 @@ export function useFormState<Values extends object>(
     data: result.data,
     isValid: result.errors === undefined,
     isDirty: form.isDirty(),
+    wasSubmitted,
     isPending: form.submitting,
     errors,
     failure,

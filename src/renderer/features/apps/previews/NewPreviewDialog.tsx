@@ -1,12 +1,13 @@
 // Dialog for creating a preview environment for a branch or pull request.
 import { Select } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
-import { useMemo, useState } from 'react'
+import { useMemo } from 'react'
 import type { ActionInput } from '../../../../shared/actions/index.ts'
 import type { App } from '../../../../shared/model/app.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { errorData } from '../../../api/followStream.ts'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
+import { useFormState } from '../../../ui/form/useFormState.ts'
 import { openDialog, type DialogControl } from '../../../ui/openDialog.tsx'
 import { ActionForm } from '../../actions/ActionForm.tsx'
 import { placeholderAction } from '../../actions/placeholderAction.ts'
@@ -40,7 +41,8 @@ function NewPreviewDialog({
     // Do not refetch. Otherwise, a fork's commit could change after the user has selected it.
     staleTime: Infinity,
   })
-  const [selectedValue, setSelectedValue] = useState<string | null>(null)
+  const form = useFormState<{ selectedValue: string | null }>({ initial: { selectedValue: null } })
+  const { selectedValue } = form.values
   const groups = useMemo(() => {
     const { branches = [], pullRequests = [] } = suggestions.data ?? {}
     const action = { kind: 'app.preview', app: app.name } as const
@@ -94,8 +96,7 @@ function NewPreviewDialog({
           group,
           items: items.map(({ value, label }) => ({ value, label })),
         }))}
-        value={selectedValue}
-        onChange={setSelectedValue}
+        {...form.field('selectedValue')}
         selectFirstOptionOnChange
         nothingFoundMessage={
           suggestions.data === undefined ? undefined : 'No such branch or open pull request'

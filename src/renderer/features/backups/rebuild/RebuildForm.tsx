@@ -1,12 +1,12 @@
 // The form for restoring a cluster, a stack or a lost node. It shows the node mapping, the missing secrets
 // and the restore plan.
 import { useQuery } from '@tanstack/react-query'
-import { useState } from 'react'
 import type { ActionOf } from '../../../../shared/actions/index.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { errorData } from '../../../api/followStream.ts'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { DialogFooter } from '../../../ui/form/DialogForm.tsx'
+import { useFormState } from '../../../ui/form/useFormState.ts'
 import { formatList } from '../../../ui/format.ts'
 import { LoadingRows } from '../../../ui/LoadingRows.tsx'
 import { StatusLabel } from '../../../ui/StatusLabel.tsx'
@@ -23,8 +23,14 @@ interface RebuildFormProps {
   readonly onClose: () => void
 }
 
-export function RebuildForm({ scope, ...form }: RebuildFormProps) {
-  const { connectionId, onClose } = form
+interface RebuildValues {
+  /** Maps the key of each old node to the ID of the node that the user chose to replace it. */
+  readonly chosenNodes: ReadonlyMap<string, string>
+  readonly secretValues: ReadonlyMap<string, string>
+}
+
+export function RebuildForm({ scope, ...props }: RebuildFormProps) {
+  const { connectionId, onClose } = props
   const client = useClient()
   const proposal = useQuery({
     queryKey: ['rebuildProposal', connectionId, scope],
@@ -33,8 +39,8 @@ export function RebuildForm({ scope, ...form }: RebuildFormProps) {
     staleTime: 'static',
     gcTime: 0,
   })
-  const [chosenNodes, setChosenNodes] = useState<ReadonlyMap<string, string>>(new Map())
-  const [values, setValues] = useState<ReadonlyMap<string, string>>(new Map())
+  const form = useFormState<RebuildValues>({ initial: { chosenNodes: new Map(), secretValues: new Map() } })
+  const { chosenNodes, secretValues } = form.values
   if (proposal.data === undefined)
     return (
       <div className={classes.form}>
@@ -55,8 +61,8 @@ export function RebuildForm({ scope, ...form }: RebuildFormProps) {
     }),
   )
   const names = secrets.map(({ name }) => name)
-  const entered = [...values].filter(([name, value]) => names.includes(name) && value !== '')
-  const missing = names.filter((name) => !values.get(name))
+  const entered = [...secretValues].filter(([name, value]) => names.includes(name) && value !== '')
+  const missing = names.filter((name) => !secretValues.get(name))
   // The fields are outside the form, so that pressing Enter in a list cannot start the restore.
   return (
     <div className={classes.form}>
@@ -64,16 +70,16 @@ export function RebuildForm({ scope, ...form }: RebuildFormProps) {
         connectionId={connectionId}
         oldNodes={nodes}
         mapping={mapping}
-        onChange={(key, nodeId) => setChosenNodes(new Map(chosenNodes).set(key, nodeId))}
+        onChange={(key, nodeId) => form.set({ chosenNodes: new Map(chosenNodes).set(key, nodeId) })}
       />
       <UnconnectedNodes connectionId={connectionId} nodeIds={[...mapping.values()]} />
       <MissingSecrets
         secrets={secrets}
-        values={values}
-        onChange={(name, value) => setValues(new Map(values).set(name, value))}
+        values={secretValues}
+        onChange={(name, value) => form.set({ secretValues: new Map(secretValues).set(name, value) })}
       />
       <DraftActionForm
-        {...form}
+        {...props}
         action={{
           kind: 'cluster.rebuild',
           scope,

@@ -7,15 +7,15 @@ import { address } from '../../../api/addresses.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
+import { useFormState } from '../../../ui/form/useFormState.ts'
 import { formatPlural } from '../../../ui/format.ts'
 import { Panel } from '../../../ui/Panel.tsx'
 import { StatusLabel } from '../../../ui/StatusLabel.tsx'
 import { findDuplicates, machineHost, formatLogin } from '../machineNames.ts'
-import { type HostError, type ParsedHost, parseHosts } from '../parseHosts.ts'
+import { type ParsedHost, parseHosts } from '../parseHosts.ts'
 import { PageLayout } from '../SetupFrame.tsx'
 import { useSetup } from '../setupContext.ts'
 import { saveHostInput, loadHostInput } from '../hostInputStorage.ts'
-import { useAsyncRequest } from '../useAsyncRequest.ts'
 import { addHosts, withConfiguredUsers, withoutMachine } from './addMachines.ts'
 import { DiscoveredMachines } from './DiscoveredMachines.tsx'
 import { LoginDialog } from './LoginDialog.tsx'
@@ -26,11 +26,12 @@ export function MachinesPage() {
   const { setup, waitForSave } = useSetup()
   const navigate = useNavigate()
   const saveHosts = useAddHosts()
-  const submitRequest = useAsyncRequest()
-  const [hostInput, setHostInput] = useState(() => loadHostInput(setup.id))
-  const [lineErrors, setLineErrors] = useState<readonly HostError[]>([])
+  const form = useFormState({ initial: { hostInput: loadHostInput(setup.id) } })
+  const { hostInput } = form.values
   const { machines, shared } = setup.choices
-  const { hosts } = parseHosts(hostInput)
+  const { hosts, errors } = parseHosts(hostInput)
+  // Invalid lines are listed after the user submits, and hidden again as soon as the user edits the text.
+  const lineErrors = form.errors['hostInput'] === undefined ? [] : errors
   const count = machines.length + addHosts(setup.choices, hosts).added.length
   const hasDuplicates = findDuplicates(machines, shared).size > 0
   const disabledReason =
@@ -40,17 +41,15 @@ export function MachinesPage() {
         ? 'Remove the duplicate server'
         : null
   const updateInput = (text: string) => {
-    setHostInput(text)
-    setLineErrors([])
+    form.set({ hostInput: text })
     saveHostInput(setup.id, text)
   }
   const submit = () => {
     if (disabledReason !== null) return
-    const parsed = parseHosts(hostInput)
-    setLineErrors(parsed.errors)
-    if (parsed.errors.length > 0) return
-    void submitRequest.run(async () => {
-      if (parsed.hosts.length > 0) await saveHosts(parsed.hosts)
+    const [firstError] = errors
+    if (firstError !== undefined) return form.setErrors({ hostInput: firstError.reason })
+    form.submit(async () => {
+      if (hosts.length > 0) await saveHosts(hosts)
       await waitForSave()
       updateInput('')
       await navigate(address.setup(setup.id, 'check'))
@@ -61,9 +60,7 @@ export function MachinesPage() {
       title={setup.kind === 'new' ? 'Choose servers for the new swarm' : 'Choose servers to add to the swarm'}
       description="Use any Linux server that you can reach over SSH, with or without Docker. You can review all changes before they are made."
       problem={
-        submitRequest.error !== null && (
-          <ErrorNotice error={submitRequest.error} title="The servers could not be added." />
-        )
+        form.failure !== null && <ErrorNotice error={form.failure} title="The servers could not be added." />
       }
       footer={
         <>
@@ -73,7 +70,7 @@ export function MachinesPage() {
           <DisabledReason reason={disabledReason}>
             <Button
               size="md"
-              loading={submitRequest.busy}
+              loading={form.isPending}
               rightSection={<IconArrowRight size={15} stroke={1.8} aria-hidden />}
               onClick={submit}
             >
