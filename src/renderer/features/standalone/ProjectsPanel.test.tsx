@@ -111,6 +111,19 @@ describe('projects', () => {
     expect(await screen.findByLabelText('Output')).toHaveTextContent('Container shop-web-1 Starting')
     expect(screen.getByRole('button', { name: 'Stop' })).toBeVisible()
   })
+
+  it('can be stopped after an earlier operation was stopped', async () => {
+    const target = { kind: 'project', id: null, name: 'shop' } as const
+    const first = operation({ id: 'first', target, ending: 'stop' })
+    const view = show({ 'actions.detach': () => first })
+    await screen.findByRole('table', { name: 'Containers of shop' })
+    view.emitOperation(first)
+    await userEvent.click(await screen.findByRole('button', { name: 'Stop' }))
+    expect(screen.getByRole('button', { name: 'Stopping' })).toBeDisabled()
+    view.emitOperation({ ...first, state: 'stopped' })
+    view.emitOperation({ ...first, id: 'second', startedAt: '2030-01-01T00:00:00.000Z' })
+    expect(await screen.findByRole('button', { name: 'Stop' })).toBeEnabled()
+  })
 })
 
 describe('starting a project', () => {

@@ -104,7 +104,7 @@ export function ProjectsPanel({ connection }: { readonly connection: Connection 
           </li>
         ))}
       </ul>
-      {operation !== null && <ProjectOutput operation={operation} />}
+      {operation !== null && <ProjectOutput key={operation.id} operation={operation} />}
     </Panel>
   )
 }
