@@ -12,7 +12,7 @@ export interface ParsedHost extends ParsedAddress {
   /** Starts at 1. */
   readonly line: number
 }
-export interface HostError {
+interface HostError {
   readonly line: number
   readonly text: string
   readonly reason: string
