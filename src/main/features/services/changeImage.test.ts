@@ -1,6 +1,5 @@
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { action } from '../../../shared/actions/index.ts'
-import { shortenTimeout } from '../../../testing/actions/deadlinesFixture.ts'
 import { runAction } from '../../../testing/actions/runAction.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
@@ -8,7 +7,10 @@ import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 it.each([{}, { ruleId: 'rule' }])(
   'sends no update if the registry never responds (caller: %j)',
   async (caller) => {
-    shortenTimeout(45_000)
+    // Shorten the registry timeout. The fast clock would need two seconds to reach it.
+    const timeout = AbortSignal.timeout.bind(AbortSignal)
+    const spy = vi.spyOn(AbortSignal, 'timeout').mockImplementation((ms) => timeout(ms === 45_000 ? 50 : ms))
+    onTestFinished(() => spy.mockRestore())
     const Spec = {
       Name: 'web',
       Mode: { Replicated: {} },
