@@ -1,5 +1,6 @@
-// Debian 12's User Mode Linux restores floating-point registers from a buffer of fixed size. On processors with AMX,
-// the host's kernel requires a larger buffer, and the VM crashes. This preloaded library pads the buffer with zeros.
+// The test VMs run Debian 12's User Mode Linux, which restores floating-point registers from a fixed-size
+// buffer. On processors with AMX, the host's kernel requires a larger buffer, so the VM crashes. This library
+// is preloaded to intercept that ptrace call and pad the buffer with zeros.
 #define _GNU_SOURCE
 #include <cpuid.h>
 #include <dlfcn.h>

@@ -1,21 +1,23 @@
-// Fake timers for tests that also use real sockets, where advancing the clock by hand would race with the I/O.
+// Fake timers that advance automatically, for tests that use real sockets. If such a test advanced the clock
+// manually, a timeout could fire before the socket's data had arrived.
 import { performance } from 'node:perf_hooks'
 import { onTestFinished, vi } from 'vitest'
 
 const IDLE_STEP_MS = 25
-/** Types of pending I/O during which the event loop appears idle. */
+/** The event loop looks idle while it waits for these types of I/O, but the clock must not skip ahead then. */
 const EXTERNAL_WORK = /^(?:Process|FSReq|FileHandle|CloseReq|GetAddrInfo|Connect)/
 
 let isRunning = false
 
 export const isFastClockRunning = (): boolean => isRunning
 
-/** Unlike `node:timers/promises`, this is controlled by fake timers. */
+/** Unlike `setTimeout` from `node:timers/promises`, this function is controlled by fake timers. */
 export const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms))
 
 /**
- * Fast-forwards time while the process is idle. The clock barely moves while code runs, so a busy machine does not
- * cause timeouts. `node:timers/promises` stays real, and work on other threads counts as idle time.
+ * Fast-forwards time while the process is idle. The clock barely moves while code runs, so a busy machine does
+ * not cause timeouts. There are two limits: timers from `node:timers/promises` still use real time, and the
+ * process counts as idle while it waits for another thread.
  *
  * Returns a function that stops the clock. Use `beforeAll(startFastClock)` before any hook that starts timers, or
  * `onTestFinished(startFastClock())` in a single test.
@@ -47,7 +49,8 @@ export function startFastClock(): () => Promise<void> {
 async function tickUntilStopped(): Promise<void> {
   while (isFastClockRunning()) {
     const { idleTime } = performance.nodeTiming
-    // Pause the fake clock while Vite compiles a dynamic import. This takes at least one real timer tick.
+    // Pause the fake clock while Vite compiles a dynamic import. Even if there is no import, this call waits for
+    // one real timer tick, which lets pending I/O run.
     await vi.dynamicImportSettled()
     const isIdle =
       performance.nodeTiming.idleTime > idleTime &&

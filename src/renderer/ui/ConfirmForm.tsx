@@ -1,4 +1,4 @@
-// The body of a confirmation dialog. It shows the consequences of an action and the command.
+// The body of a confirmation dialog. It shows an action's consequences and the equivalent Docker command.
 // To confirm an irreversible action, the user must type a name.
 // Initial focus goes to a field or to Cancel, never to a destructive button.
 import { Button, TextInput } from '@mantine/core'
@@ -24,31 +24,31 @@ import classes from './ConfirmDialog.module.css'
 
 export interface ConfirmFormProps {
   readonly onClose: () => void
-  /** Receives the typed name, or an empty string if none is required. */
+  /** Called with the name that the user typed to confirm, or with an empty string if no name is required. */
   readonly onConfirm: (enteredName: string) => void
   readonly intro?: ReactNode
   readonly consequences?: readonly Consequence[]
   /** The changed settings with their old and new values. */
   readonly changed?: readonly PlanField[]
   readonly commands?: readonly string[]
-  /** Shows only the first command. */
+  /** If the commands take more than two lines, shows only the first line and a count of the others. */
   readonly foldCommands?: boolean
   /** The name that the user must type to enable the confirm button. */
   readonly typedName?: string | null
   /** A footer note, such as `Can be undone with Promote`. */
   readonly note?: string | null
-  /** The confirm button's label: a verb and its object. */
+  /** The label of the confirm button, such as `Remove web`. */
   readonly confirm: string
   readonly destructive?: boolean
   /** Shows a loading state while the action runs. */
   readonly busy?: boolean
-  /** Disables the confirm button and replaces the note with this reason. */
+  /** The reason why the action is unavailable. Disables the confirm button and is shown instead of `note`. */
   readonly blocked?: string | null
   /** Disables the confirm button and shows no explanation. Use it while loading or while a field shows an error. */
   readonly waiting?: boolean
   /**
-   * True while the preview is loading. If the user presses Enter during that time, the form is submitted after
-   * the preview loads.
+   * True while the preview of the action is loading. If the user presses Enter in a field during that time, the
+   * form is submitted when the preview has loaded, unless the action is destructive.
    */
   readonly pending?: boolean
   readonly error?: AppErrorData | null
@@ -57,13 +57,13 @@ export interface ConfirmFormProps {
   /** Shown below the error, for example an option to continue anyway. */
   readonly afterError?: ReactNode
   /**
-   * Fields whose values change the text of `intro` and `consequences`. The fields are placed above that text,
-   * so that they do not move when it changes.
+   * Input fields that affect the text of `intro` and `consequences`. They are placed above that text, so that
+   * they stay in place when the text grows or shrinks.
    */
   readonly fields?: ReactNode
-  /** Additional fields, shown between the consequences and the command. Use `data-autofocus` to focus one. */
+  /** Additional fields, shown between the consequences and the command. */
   readonly children?: ReactNode
-  /** Set if `fields` or `children` contains the field to focus. */
+  /** Set to true if `fields` or `children` contains a `data-autofocus` field, which then gets the initial focus. */
   readonly hasField?: boolean
 }
 
@@ -111,7 +111,7 @@ export function ConfirmForm({
     event.preventDefault()
     setQueued(true)
   }
-  // Pressing Enter before the preview has loaded never confirms a destructive action.
+  // The user must see the preview before confirming a destructive action, so an early Enter is ignored for it.
   const shouldConfirm = isQueued && !pending && canConfirm && !destructive
   if (isQueued && !pending && !shouldConfirm) setQueued(false)
   const confirmQueued = useEffectEvent(() => onConfirm(enteredName))

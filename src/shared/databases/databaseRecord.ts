@@ -1,4 +1,4 @@
-// The entire state of an app's database is stored in the labels of its service.
+// Swarmdeck stores its information about an app's database in the labels of the database's Docker service.
 import { z } from 'zod'
 import { meetsConstraints } from '../swarm/constraintMatch.ts'
 import { databaseEngine, engines, databaseUser, type DatabaseEngine } from './databaseEngines.ts'
@@ -8,10 +8,10 @@ import type { Service } from '../model/service.ts'
 
 type Labels = Readonly<Record<string, string>>
 
-/** How the app gets the password: in its variables, or as a file in /run/secrets. */
+/** How the app receives the database password: in environment variables, or as a file in /run/secrets. */
 export const passwordAs = z.enum(['variable', 'file'])
 
-/** A volume with data, and the image that can read it. */
+/** A volume that holds a database's files, and the database image that can read those files. */
 const storedData = z.object({
   volume: z.string(),
   /** The hostname of the node that has the volume. */
@@ -27,10 +27,13 @@ const databaseRecordSchema = z.object({
   engine: databaseEngine,
   /** The app that the database was most recently added or attached to. */
   app: z.string(),
-  /** Prefix of the app's variables, such as `DATABASE`. */
+  /** The prefix of the environment variables that the app receives, such as `DATABASE` in `DATABASE_URL`. */
   prefix: z.string(),
   passwordAs,
-  /** Data volumes from other database versions, most recent first. The database can be switched to any of them. */
+  /**
+   * The data volumes of other versions that this database has run, most recent first. The user can switch the
+   * database to any of these volumes.
+   */
   others: z.array(storedData).default([]),
 })
 export type DatabaseRecord = z.infer<typeof databaseRecordSchema>
@@ -49,8 +52,8 @@ const retainedDatabaseSchema = z.object({
   others: z.array(storedData),
 })
 /**
- * Describes a database that was removed without deleting its data. The password secret is still needed for that
- * data, so this record is stored as a label on the secret.
+ * Describes a database whose service was removed but whose data was kept. The Docker secret with the password is
+ * kept too, because it is needed to access the data. This record is stored as a label on that secret.
  */
 export type RetainedDatabase = z.infer<typeof retainedDatabaseSchema>
 export const readRetainedDatabase = (labels: Labels): RetainedDatabase | null =>
@@ -59,7 +62,7 @@ export const toRetainedLabel = (database: RetainedDatabase): Record<string, stri
   [retainedLabelKey]: JSON.stringify(database),
 })
 
-/** Replaces underscores, because the name is used as a host name in URLs and many clients reject them there. */
+/** The name is used as a hostname in URLs. Many clients reject underscores in hostnames, so they are replaced. */
 export const defaultDatabaseName = (app: string, engine: DatabaseEngine): string =>
   `${app.replaceAll('_', '-').slice(0, 40).replace(/-$/, '')}-${engine}`
 export const passwordSecretName = (database: string): string => `${database}-password`
@@ -80,7 +83,10 @@ export const databasesOf = (app: string, services: Iterable<Service>): AppDataba
 
 type Access = Pick<DatabaseRecord, 'engine' | 'prefix' | 'passwordAs'>
 
-/** The environment variables for the app. `name` is the name of the database service. */
+/**
+ * Returns the environment variables that an app needs to connect to a database.
+ * @param name the name of the database service
+ */
 export function connectionVariables(name: string, access: Access, password: string): Record<string, string> {
   const { engine, prefix } = access
   const { scheme, port } = engines[engine]
@@ -108,8 +114,10 @@ export const sharesNetwork = (
 ): boolean => service.networks.some((id) => database.networks.includes(id))
 
 /**
- * Names of the resources that an app gets from its databases. A database's network is named after its service.
- * A clone of the app must not inherit these resources, or it would write to the same databases.
+ * Returns the names of the variables, secrets and networks that connect an app to its databases. A clone of the
+ * app must not inherit them, or it would write to the same databases.
+ *
+ * Each database's network has the same name as the database service.
  */
 export function getDatabaseResources(
   app: string,
@@ -123,7 +131,7 @@ export function getDatabaseResources(
   }
 }
 
-/** The node that the database is pinned to. Null if its constraints allow several nodes, or the node has left. */
+/** Returns the only node that meets the service's placement constraints. Null if several nodes do, or none. */
 export function findPinnedNode(
   { constraints }: Pick<Service, 'constraints'>,
   nodes: Iterable<SwarmNode>,
@@ -133,8 +141,8 @@ export function findPinnedNode(
 }
 
 /**
- * Returns the nodes that accept tasks, with the most free disk space first.
- * @param free bytes by node ID, for nodes that have metrics
+ * Returns the ready, active Linux nodes, with the most free disk space first. Nodes without metrics come last.
+ * @param freeBytes the free disk space by node ID
  */
 export const sortNodesByFreeSpace = (
   nodes: Iterable<SwarmNode>,

@@ -1,9 +1,13 @@
-// Finds the services whose local data is on a lost node.
+// Finds the services that depend on local volumes of a node that is down or was removed.
 import type { SwarmNode } from '../model/node.ts'
 import type { Service } from '../model/service.ts'
 import { meetsConstraints } from './constraintMatch.ts'
 
-/** Whether a service with local data cannot start without the node, or has started elsewhere without its data. */
+/**
+ * Whether the service needs the data on this node. This is true in two cases:
+ * - The service has started on another node, without its data.
+ * - The service has local volumes, is missing replicas, and has placement constraints that match this node.
+ */
 export function isWaitingForNode(service: Service, node: SwarmNode): boolean {
   const { mode, data, running, desired, constraints, withoutData } = service
   if (withoutData.some((task) => task.node === node.id)) return true
@@ -11,6 +15,9 @@ export function isWaitingForNode(service: Service, node: SwarmNode): boolean {
   return hasData && running < desired && constraints.length > 0 && meetsConstraints(node, constraints)
 }
 
-/** Returns the ID or hostname in a constraint that pins the service. The node may have been removed from the swarm. */
+/**
+ * Returns the node ID or hostname from a placement constraint such as `node.hostname == node1`. That node may no
+ * longer be in the swarm.
+ */
 export const findPinnedNodeReference = ({ constraints }: Service): string | undefined =>
   constraints.map((each) => /^node\.(?:hostname|id)\s*==\s*(\S+)/i.exec(each)?.[1]).find(Boolean)

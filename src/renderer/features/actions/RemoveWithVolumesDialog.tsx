@@ -1,4 +1,5 @@
-// Removes a stack or an app, and optionally its volumes. Volumes appear as their nodes respond.
+// A dialog that removes a stack or an app, and optionally its volumes. Each node reports its volumes
+// separately, so the list grows while the dialog is open.
 import { Checkbox } from '@mantine/core'
 import { useEffect, useMemo, useState } from 'react'
 import type { Client } from '../../../shared/contract/index.ts'
@@ -95,7 +96,7 @@ export function RemoveWithVolumesDialog({ action: removal, ...common }: RemoveWi
 
 const nameOf = (action: Remove): string => (action.kind === 'app.remove' ? action.app : action.stack)
 
-/** A volume belongs to an app only if no other service mounts it. */
+/** A volume belongs to an app if it is mounted only by the app's service or its canary (`<app>-next`). */
 function belongsToTarget({ stack, services }: Volume, action: Remove): boolean {
   if (action.kind === 'stack.remove') return stack === action.stack
   const { app } = action
@@ -109,7 +110,7 @@ function volumesOf(inventory: VolumeInventory | null, action: Remove): readonly 
   )
 }
 
-/** Updates as nodes respond. Null before the first response, or if the request fails. */
+/** Returns the volumes that the nodes have reported so far, or null if no response has arrived. */
 function useVolumes(connectionId: string): VolumeInventory | null {
   const client = useClient()
   const [inventory, setInventory] = useState<VolumeInventory | null>(null)

@@ -1,5 +1,5 @@
-// A dialog that rolls a service back. The target is either Docker's previous spec or an older image from
-// the activity history.
+// A dialog that rolls a service back, either to the previous spec that Docker stores or to an older image
+// from Swarmdeck's activity history.
 import { Radio, Stack } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import type { ActionInput } from '../../../shared/actions/index.ts'
@@ -44,7 +44,8 @@ export function RollbackDialog({ action, ...common }: RollbackDialogProps) {
   }).data
   const olderImages =
     service === undefined ? [] : findEarlierImages(events ?? [], service.image).slice(0, MAX_OLDER_IMAGES)
-  // The form stores the whole action, so that `from` remains the image that was running when the user chose.
+  // The action's `from` field is used to detect concurrent changes, so it must hold the image that was running
+  // when the user made the choice. The form therefore stores the action instead of rebuilding it on each render.
   const form = useFormState<{ image: string; actions: readonly [ActionInput] }>({
     initial: { image: '', actions: [action] },
   })

@@ -1,4 +1,4 @@
-// Pages change the cluster only through this hook, which opens the matching dialog for an action.
+// Pages use this hook to open the dialog that previews, confirms and runs an action.
 import { useCallback, useContext, useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -24,8 +24,10 @@ import { provisionalTitle } from './actionLabels.ts'
 import { withoutPreconditions } from './withoutPreconditions.ts'
 
 /**
- * Returns a function that opens the dialog for one action, or for several of the same kind. For scale and image
- * actions, set both the new value and `from` to the current value. `from` is used to detect concurrent changes.
+ * Returns a function that opens the dialog for one action, or for several actions of the same kind.
+ *
+ * For a scale or image action, pass the service's current replica count or image twice: as the new value,
+ * which the user then edits, and as `from`, which is used to detect concurrent changes.
  * @param connectionId defaults to the current cluster
  */
 export function useActionDialog(
@@ -56,7 +58,7 @@ function openActionDialog(connectionId: string, actions: readonly [ActionInput, 
 export interface ActionDialogProps {
   readonly connectionId: string
   readonly actions: readonly [ActionInput, ...ActionInput[]]
-  /** Receives the title from the preview. */
+  /** Called with the dialog's title when the preview of the action has loaded. */
   readonly onTitle: (title: string) => void
   readonly onClose: () => void
 }
@@ -111,7 +113,7 @@ interface PreviewDialogProps {
   readonly onClose: () => void
 }
 
-/** Confirms an action that needs no further input, such as restart, remove or drain. */
+/** Confirms an action that needs no further input, such as restarting or removing a service. */
 function PreviewDialog({ actions: initial, ...common }: PreviewDialogProps) {
   const [actions, setActions] = useState(initial)
   return (

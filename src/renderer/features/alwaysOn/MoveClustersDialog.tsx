@@ -1,5 +1,5 @@
-// A dialog that moves clusters and their rules to the always-on host. It previews each move, then moves
-// one cluster at a time.
+// A dialog that moves clusters and their automation rules to the always-on host, a server that runs Swarmdeck
+// while this computer is off. The dialog previews each move, then moves one cluster at a time.
 import { Button, Checkbox } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useRef, useState } from 'react'
@@ -25,7 +25,7 @@ import classes from './AlwaysOn.module.css'
 type Outcome = { readonly operationId: string } | { readonly error: AppErrorData }
 
 interface MoveClustersDialogProps {
-  /** The host's name. */
+  /** The name of the always-on host. */
   readonly host: string
   readonly control: DialogControl
 }
@@ -179,7 +179,7 @@ function Notifications({ plans, host, heartbeat, onHeartbeat }: NotificationsPro
     [...new Set(plans.flatMap((plan) => plan[key]))].join(', ')
   const lines = [
     joinNames('channels') &&
-      `Webhooks that are copied: ${joinNames('channels')}. They also stay on this computer, so both machines report a cluster’s alerts while this computer is on.`,
+      `Webhooks that are copied: ${joinNames('channels')}. They also stay on this computer, so you receive each alert twice while this computer is on.`,
     joinNames('alertRules') && `Alert rules that are copied: ${joinNames('alertRules')}.`,
     joinNames('keptAlertRules') && `${host} keeps its own settings for: ${joinNames('keptAlertRules')}.`,
     ...first.localChannels.map(({ name, why }) => `Only on this computer: ${name} (${why}).`),
@@ -205,7 +205,7 @@ function Notifications({ plans, host, heartbeat, onHeartbeat }: NotificationsPro
           <StatusGlyph status="warn" size={14} />
           <span>
             Nobody will be notified when a rule fails on {host}. Add a webhook for “Automation failed” on the
-            Alerts page, here before the move or on {host} afterward.
+            Alerts page. You can add it on this computer before the move, or on {host} afterward.
           </span>
         </div>
       )}
@@ -239,7 +239,7 @@ function MoveSummary({ plan, host }: { readonly plan: AlwaysOnMove; readonly hos
     !isThere && passwords && 'The cluster’s passwords are copied.',
     !isThere &&
       logins.length > 0 &&
-      `The SSH key of ${host} is added to ${logins.join(', ')}, and on all nodes.`,
+      `The SSH key of ${host} is added to ${logins.join(', ')} and to all nodes.`,
     ...staying.map(({ name, why }) => `“${name}” stays on this computer: ${why}`),
   ]
   return <span className={classes.effects}>{effects.filter(Boolean).join('\n')}</span>

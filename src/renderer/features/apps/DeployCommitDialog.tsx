@@ -1,4 +1,5 @@
-// Dialog for deploying a specific commit. Reuses the commit's image if it exists, and builds one otherwise.
+// A dialog that deploys a specific commit. If an image was already built from the commit, that image is
+// reused. Otherwise, a new image is built.
 import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useMemo, useRef } from 'react'
@@ -22,7 +23,7 @@ import { toDeployAction } from './useApps.ts'
 export interface DeployCommitProps {
   readonly connectionId: string
   readonly app: App
-  /** The demo cannot build images. */
+  /** The demo swarm cannot build images, so it can deploy only commits that are already built. */
   readonly isDemo: boolean
 }
 
@@ -64,7 +65,8 @@ function DeployCommitDialog({
       client.apps.look({ ...source, ref: selection?.ref ?? '', type, port }, { signal }),
     enabled: needsInspection,
     retry: false,
-    // Stay well below the one hour for which the server caches the build context.
+    // The result refers to a build context that the server caches for one hour. Treat the result as stale
+    // well before that cache expires.
     staleTime: 30 * 60_000,
     gcTime: 0,
   })
@@ -137,8 +139,8 @@ function DeployCommitDialog({
 }
 
 /**
- * Finds the version that was built from the commit. Ignores the live version and the canary version, which
- * are already running.
+ * Finds the app version that was built from the commit. Returns undefined if that version is already running,
+ * either as the current version or as the canary.
  */
 function findSwitchableVersion(app: App, commit: string) {
   const version = findBuiltVersion(app, commit)

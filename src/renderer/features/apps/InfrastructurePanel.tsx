@@ -64,7 +64,7 @@ export function InfrastructurePanel({ apps, commits }: InfrastructurePanelProps)
           name={builders.length === 0 ? 'Any node can build' : `Builds run on ${formatList(builders)}`}
           detail={
             builders.length === 0
-              ? 'prefers the node with the build cache, then the least loaded one'
+              ? 'builds use the node with the build cache if possible, otherwise the least loaded node'
               : 'other apps are built on the least loaded node'
           }
         />
@@ -145,7 +145,7 @@ function ProxyItem() {
   )
 }
 
-/** @param choices sorted by free disk space, largest first */
+/** @param choices the nodes that can store the registry's images, with the most free disk space first */
 const openRegistryDialog = (connectionId: string, choices: readonly NodeChoice[]): void =>
   openDialog(
     'Set up a registry',
@@ -187,7 +187,7 @@ function RegistryItem({ apps }: Pick<InfrastructurePanelProps, 'apps'>) {
       <Item
         status="idle"
         name="The swarm has no registry"
-        detail="Swarmdeck copies images over SSH while it is running"
+        detail="Images are copied to the nodes over SSH, but only while Swarmdeck is running"
         action={
           <DisabledReason reason={blocked}>
             <Button size="xs" variant="default" onClick={() => openRegistryDialog(connection.id, choices)}>
@@ -215,7 +215,7 @@ function RegistryItem({ apps }: Pick<InfrastructurePanelProps, 'apps'>) {
   )
 }
 
-/** Offers to update Traefik's options if an older Swarmdeck release set it up. */
+/** Offers to update Traefik's command-line options if they were set by an older Swarmdeck release. */
 function OutdatedOptionsItem() {
   const { connection, services } = useCluster()
   const traefik = services.find(({ labels }) => readProxySettings(labels) !== null)
@@ -231,7 +231,7 @@ function OutdatedOptionsItem() {
     <Item
       status="warn"
       name="Traefik’s options are out of date"
-      detail="Long uploads or requests during deploys can fail"
+      detail="Long uploads can fail, and so can requests that arrive during a deploy"
       action={
         <ActionButton size="xs" action={{ kind: 'app.proxy', ...settings }}>
           Update options…

@@ -1,5 +1,5 @@
-// The editor for automation rules. Changes stay in a local draft until the user saves. The draft is kept
-// while an action's dialog is open.
+// The editor for automation rules. Changes stay in a local draft until the user saves. While the user edits
+// an action, that action's form replaces the editor's form, and the draft is preserved.
 import { ActionIcon, Button, Input, SegmentedControl, Select, TextInput } from '@mantine/core'
 import { useWindowEvent } from '@mantine/hooks'
 import { IconArrowUp, IconPlus, IconTrash } from '@tabler/icons-react'
@@ -66,7 +66,7 @@ const SPECIAL_TRIGGERS = [
     value: 'commit',
     label: 'On new commits',
     kind: 'stack.deployNewest',
-    error: 'A rule for new commits deploys one stack and does nothing else.',
+    error: 'A rule for new commits must have exactly one action, which deploys a stack from Git.',
   },
 ] as const
 
@@ -80,7 +80,10 @@ const findCompatibleTriggers = (actions: RuleStep['actions']) =>
 
 const isValidStep = (step: RuleStep): boolean => Object.keys(validateStep(step)).length === 0
 
-/** Returns the trigger to save if the whole rule is valid. The steps and the trigger show their own field errors. */
+/**
+ * Validates the whole rule and, if it is valid, returns its trigger. Errors in the fields of a step or of the
+ * trigger are not returned, because those components display them.
+ */
 function validateRule(
   name: string,
   steps: readonly RuleStep[],
@@ -118,7 +121,7 @@ export function RuleEditor({ rule, cluster, control }: RuleEditorProps) {
   const [screen, setScreen] = useState<Screen>({ kind: 'rule' })
   const [isRemoving, setRemoving] = useState(false)
   const actions = steps.flatMap((step) => step.actions)
-  // By default, alerts that fire while the rule is running are queued, so that none is missed.
+  // A rule that is triggered by alerts queues overlapping runs by default, so that no alert is missed.
   const chosenOverlap = overlap ?? (trigger === 'alert' ? 'wait' : 'skip')
 
   const save = useMutation({
@@ -161,7 +164,8 @@ export function RuleEditor({ rule, cluster, control }: RuleEditorProps) {
     formRef.current?.querySelector<HTMLElement>(pendingFocusSelector.current)?.focus()
     pendingFocusSelector.current = null
   })
-  // Parsing the schedule is debounced. If the user submits before it has finished, the submission waits.
+  // The schedule text is parsed after a short delay. If the user submits before the result is available, the
+  // form is submitted again when parsing has finished.
   const isParsing = trigger === 'schedule' && triggerState.when === null && triggerState.error === null
   const submitsWhenParsed = useRef(false)
   useEffect(() => {
@@ -404,7 +408,10 @@ interface StepDialogProps {
   readonly onCancel: () => void
 }
 
-/** Focuses the `data-autofocus` element on mount. A modal does this when it opens, but not when its content changes. */
+/**
+ * Focuses the `data-autofocus` element on mount. Use it when replacing the content of an open modal, because a
+ * modal sets the focus only when it opens.
+ */
 export function Autofocus({ children }: { readonly children: ReactNode }) {
   const ref = useRef<HTMLDivElement>(null)
   useEffect(() => ref.current?.querySelector<HTMLElement>('[data-autofocus]')?.focus(), [])
@@ -413,10 +420,14 @@ export function Autofocus({ children }: { readonly children: ReactNode }) {
 
 const ignore = (): void => {}
 
-/** Reuses an action's regular dialog to edit a step. The dialog returns the actions instead of running them. */
+/**
+ * Edits one step of a rule in the same dialog that normally runs the step's action. On confirmation, the
+ * dialog passes the actions to `onApply` instead of running them.
+ */
 function StepDialog({ rule, step, cluster, trigger, onApply, onCancel }: StepDialogProps) {
   const connectionId = cluster.connection.id
-  // With `newest` set, the action ignores its stored image, so show the service's current image instead.
+  // An action that updates to the newest image (`newest`) ignores its `image` field, which may be outdated.
+  // Show the service's current image instead.
   const [first = step.template, ...others] = step.actions.map((action) => {
     if (action.kind !== 'service.image' || action.newest === undefined) return action
     const current = cluster.services.find(({ name }) => name === action.service)
@@ -430,7 +441,8 @@ function StepDialog({ rule, step, cluster, trigger, onApply, onCancel }: StepDia
           selection={{ kind: 'sources', sources: first.sources }}
           control={{ close: onCancel, setTitle: ignore, setLocked: ignore }}
           editing={{
-            // An unsaved rule has no backups yet, so use a placeholder id that matches no saved rule.
+            // The dialog uses the rule's ID to find existing backups. An unsaved rule has neither an ID nor
+            // backups, so it gets a placeholder ID.
             rule: { id: rule.id ?? 'new', nextAt: rule.nextAt ?? null },
             action: first,
             stacks: stacksOf(cluster),

@@ -45,7 +45,7 @@ export function BackupPanel({ connectionId }: { readonly connectionId: string })
   const disabledReason = isRunning
     ? 'A backup is in progress'
     : recommendedManager === undefined
-      ? 'No manager is known yet'
+      ? 'The list of managers has not loaded yet'
       : null
   const backUp = () =>
     openDialog('Back up the swarm', (control) => (
@@ -105,7 +105,7 @@ export function BackupPanel({ connectionId }: { readonly connectionId: string })
   )
 }
 
-/** A separate component, so that the whole panel does not rerender every second. */
+/** The age updates every second. It is a separate component so that the rest of the panel does not rerender. */
 function Age({ last: latestBackup }: { readonly last: Parameters<typeof backupAge>[0] }) {
   const { status, word } = backupAge(latestBackup, useNow())
   return <StatusLabel status={status}>{word}</StatusLabel>
@@ -115,7 +115,7 @@ interface BackUpDialogProps {
   readonly connectionId: string
   /** Must include at least one manager. */
   readonly nodes: readonly SwarmNode[]
-  /** The ID of the connected node. */
+  /** The ID of the node that Swarmdeck is connected to. */
   readonly nodeId: string | null
   readonly control: DialogControl
 }
@@ -131,7 +131,8 @@ function BackUpDialog({ connectionId, nodes, nodeId, control }: BackUpDialogProp
     choices.length,
     choices.filter((each) => each.reachable).length,
   )
-  // Request the preview as if the user had already agreed, so that they can read the consequences first.
+  // A backup that interrupts quorum needs the user's consent. The preview is requested with `consent` already
+  // set, so that the user can read the consequences first. The button stays disabled until the box is checked.
   const previewActions = useMemo<readonly [ActionInput]>(
     () => [{ kind: 'swarm.backup', node, consent: !keepsQuorum }],
     [node, keepsQuorum],
@@ -173,7 +174,10 @@ function BackUpDialog({ connectionId, nodes, nodeId, control }: BackUpDialogProp
   )
 }
 
-/** Lists the recommended manager first. If `test` is true, also tests any untested node connections. */
+/**
+ * Returns the managers to choose from for a backup, with the recommended manager first.
+ * @param testsConnections whether to test the connection to each manager that has not been tested yet
+ */
 function useChoices(
   connectionId: string,
   nodes: readonly SwarmNode[],
@@ -188,7 +192,7 @@ function useChoices(
     for (const { id, manager } of nodes) {
       if (manager === null || tested.current.has(id) || links.get(id)?.state.state !== 'untested') continue
       tested.current.add(id)
-      // The result arrives through `useNodeLinks`.
+      // The response can be ignored, because `useNodeLinks` reports the new state of the connection.
       client.nodes.testLink({ connectionId, node: id }).catch(() => {})
     }
   }, [client, connectionId, nodes, links, test])

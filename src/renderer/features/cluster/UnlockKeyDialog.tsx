@@ -40,12 +40,12 @@ export function UnlockKeyDialog({ connectionId, action, control }: UnlockKeyDial
 
 interface NewKeyProps {
   readonly connectionId: string
-  /** The operation's initial state. */
+  /** The operation as it was when it started. The component subscribes to later updates. */
   readonly operation: Operation
   readonly control: DialogControl
 }
 
-/** Shows the key when the operation finishes, or the error if it fails. */
+/** Shows the new unlock key when the operation finishes, or the error if the operation fails. */
 export function NewKey({ connectionId, operation: accepted, control }: NewKeyProps) {
   const operation = useOperations().find((each) => each.id === accepted.id) ?? accepted
   const { state, error, detail, title } = operation
@@ -54,7 +54,7 @@ export function NewKey({ connectionId, operation: accepted, control }: NewKeyPro
     // Keep the dialog open, so that the user cannot miss the new key.
     control.setLocked(!failed)
     control.setTitle(failed ? title : 'Store the new unlock key')
-    // `control` is a new object on every render, but its behavior never changes.
+    // `control` is left out of the dependencies. It is a new object on every render, but always behaves the same.
     // oxlint-disable-next-line react/exhaustive-deps
   }, [failed, title])
   if (failed) {

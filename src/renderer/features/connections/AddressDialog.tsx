@@ -47,11 +47,12 @@ export function AddressDialog({ connection, discovered = null, onClose }: Addres
   const secretsNote = useSecretStorageNote()
   const [request, setRequest] = useState<'save' | 'test'>('save')
   const [testResult, setTestResult] = useState<ConnectionTest | null>(null)
-  /** Set if the new address belongs to a cluster that is already saved. */
+  /** The saved connection that leads to the same swarm as the entered address, if there is one. */
   const [duplicate, setDuplicate] = useState<Connection | null>(null)
   const connections = (useConnections().list ?? []).map((each) => each.connection)
   const isNew = connection === undefined
-  // Saved secrets belong to the old address, so they do not carry over to another endpoint.
+  // A saved password or passphrase belongs to the old address. Do not reuse it if a discovered endpoint
+  // replaces that address.
   const existing = discovered === null ? connection : undefined
   const isDemo = connection?.demo === true
   const form = useEndpointForm(initialForm(connection, discovered), (values) =>
@@ -80,7 +81,10 @@ export function AddressDialog({ connection, discovered = null, onClose }: Addres
     form.set(keyPrompt.form)
     form.setErrors({ [keyPrompt.field]: `${error.message} ${error.hint}` })
   }
-  /** Finds a saved connection to the same swarm. Connection errors are ignored, so that they do not block saving. */
+  /**
+   * Finds a saved connection to the same swarm as `draft`. Returns null if the new address is unreachable, so
+   * that the user can still save it.
+   */
   const findSavedSwarm = async (draft: ConnectionDraft): Promise<Connection | null> => {
     if (!connections.some(({ swarmId }) => swarmId !== undefined)) return null
     const found = testResult ?? (await client.connections.test(draft).catch(() => null))

@@ -1,4 +1,4 @@
-// Removes a database and, optionally, its data.
+// A dialog that removes a database and, optionally, its data.
 import { Checkbox } from '@mantine/core'
 import { useMemo } from 'react'
 import { useFormState } from '../../ui/form/useFormState.ts'

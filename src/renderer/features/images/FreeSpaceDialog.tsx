@@ -1,4 +1,5 @@
-// Lets the user choose what to remove from each node, and shows what is kept and why.
+// A dialog that frees disk space by pruning images and other unused objects. For each node, it lists the
+// objects that will be removed or kept, with the reason.
 import { Checkbox } from '@mantine/core'
 import { useEffect, useMemo, useState } from 'react'
 import { commandLine, type ActionOf } from '../../../shared/actions/index.ts'
@@ -78,7 +79,7 @@ export function FreeSpaceDialog({ connectionId, control }: FreeSpaceDialogProps)
   const { setTitle } = control
   useEffect(() => {
     setTitle(title)
-    // Run only when the title changes, not when the callback does.
+    // `setTitle` is left out of the dependencies, because the effect must run only when the title changes.
     // oxlint-disable-next-line react/exhaustive-deps
   }, [title])
 
@@ -161,7 +162,7 @@ const sum = (all: readonly number[]): number => all.reduce((total, each) => tota
 const diskOf = ({ nodeId, diskUsed, diskTotal }: NodeMetrics): Array<[string, Disk]> =>
   diskUsed === null || !diskTotal ? [] : [[nodeId, { used: diskUsed, total: diskTotal }]]
 
-/** Disk usage by node ID. The list shows a dash for a node without metrics. */
+/** Returns disk usage by node ID. Nodes without disk metrics are omitted. */
 function useDisks(connectionId: string): ReadonlyMap<string, Disk> {
   const client = useClient()
   const { wire } = useApi()
@@ -185,7 +186,7 @@ interface CleanupChoicesProps {
   readonly onChange: (patch: Partial<PruneOptions>) => void
 }
 
-/** Checkboxes for each resource type, with the space that removing it would free. */
+/** Shows a checkbox for each resource type, with the disk space that pruning that type would free. */
 function CleanupChoices({ reading, options, isRule, onChange }: CleanupChoicesProps) {
   const itemsByKind = useMemo(() => {
     const all: PruneOptions = {
@@ -199,13 +200,13 @@ function CleanupChoices({ reading, options, isRule, onChange }: CleanupChoicesPr
       keepHours: options.keepHours,
     }
     const now = Date.parse(reading.asOf)
-    const goes = (some: PruneOptions): SpaceItem[] =>
-      planNodes(reading, some, now).flatMap((plan) => plan.goes)
-    const found = goes(all)
+    const findRemovedItems = (pruneOptions: PruneOptions): SpaceItem[] =>
+      planNodes(reading, pruneOptions, now).flatMap((plan) => plan.goes)
+    const found = findRemovedItems(all)
     const filterByKind = (kind: SpaceKind, items = found): SpaceItem[] =>
       items.filter((each) => each.kind === kind)
-    const withoutUncertainImages = goes({ ...all, uncertain: false })
-    const withoutStoppedContainers = goes({ ...all, stopped: false })
+    const withoutUncertainImages = findRemovedItems({ ...all, uncertain: false })
+    const withoutStoppedContainers = findRemovedItems({ ...all, stopped: false })
     return {
       images: filterByKind('image', withoutUncertainImages),
       uncertain: filterByKind('image').filter(
@@ -292,11 +293,11 @@ function DiskBar({ disk, frees: freedBytes }: { readonly disk: Disk | undefined;
       </span>
     )
   const used = (disk.used / disk.total) * 100
-  const goes = Math.min(used, (freedBytes / disk.total) * 100)
+  const freedPercent = Math.min(used, (freedBytes / disk.total) * 100)
   return (
     <span className={classes.bar} aria-hidden="true">
-      <span style={{ width: `${used - goes}%` }} />
-      <span data-freed style={{ width: `${goes}%` }} />
+      <span style={{ width: `${used - freedPercent}%` }} />
+      <span data-freed style={{ width: `${freedPercent}%` }} />
     </span>
   )
 }
@@ -362,7 +363,10 @@ function Items({ title, note, items, sign }: ItemsProps) {
 /** Strips the registry from an image name, so that the tag fits in the column. */
 const withoutRegistry = (name: string): string => name.replace(/^[^/]*[.:][^/]*\/(?=.)/, '')
 
-/** Groups containers into one row per reason, because their names are not useful. */
+/**
+ * Combines containers that are removed or kept for the same reason into one row, because individual container
+ * names are not useful here.
+ */
 function groupContainers(items: readonly SpaceItem[]): readonly SpaceItem[] {
   const containers = items.filter(({ kind }) => kind === 'container')
   const rest = items

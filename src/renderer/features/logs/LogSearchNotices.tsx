@@ -1,4 +1,5 @@
-// Shows search errors and the status of a history search above the log lines.
+// Notices above the log lines. They show search errors, and the status of a search through older logs on the
+// nodes (a history search).
 import { Button } from '@mantine/core'
 import { formatHistoryRange } from './logRange.ts'
 import type { PatternError } from './searchHits.ts'
@@ -43,7 +44,7 @@ interface PatternErrorNoticeProps {
   readonly error: PatternError
 }
 
-/** Shows a regular expression error. The matches of the last valid pattern stay visible. */
+/** Explains why a regular expression is invalid, and highlights the character that caused the error. */
 function PatternErrorNotice({ pattern, error: { reason, at: position } }: PatternErrorNoticeProps) {
   return (
     <div className={classes.strip} role="status">

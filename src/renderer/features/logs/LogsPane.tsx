@@ -31,13 +31,13 @@ import { useLogStream } from './useLogStream.ts'
 import classes from './LogsPane.module.css'
 
 export interface LogsPaneProps {
-  /** Must be referentially stable. */
+  /** Memoize this object. Passing a new object resets the position in the log. */
   readonly target: LogTarget
 }
 
 /**
- * The maximum number of rows to show in follow mode when lines arrive quickly. Laying out every row would
- * allocate megabytes per render.
+ * While the view follows a log that grows very quickly, only this many of the newest rows are shown. Computing
+ * the layout of all rows would allocate megabytes on every render.
  */
 const MAX_TAIL_ROWS = 1_000
 
@@ -51,7 +51,7 @@ export function LogsPane({ target }: LogsPaneProps) {
   const searchInput = useRef<HTMLInputElement>(null)
   const pane = useRef<HTMLElement>(null)
   const focusSearch = () => searchInput.current?.select()
-  // Override the browser's find, which cannot search rows that are not rendered.
+  // Replace the browser's Ctrl+F search, which would miss the rows that are scrolled out of view and not rendered.
   useHotkeys([
     ['/', focusSearch],
     ['mod+F', focusSearch],
@@ -194,7 +194,8 @@ export function LogsPane({ target }: LogsPaneProps) {
               onOpenTrace={filters.expandTrace}
               onAtEnd={(atEnd) => {
                 if (!atEnd) follow(false)
-                // Do not resume follow mode at the end of a selected time range.
+                // Scrolling to the bottom resumes following new lines, unless the user has selected a time range
+                // or the stream has ended.
                 else if (span === null && stream.state !== 'ended') follow(true)
               }}
             />

@@ -8,7 +8,10 @@ import type { LogTarget } from './logSource.ts'
 
 const columnChoiceSchema = z.object({ isOn: z.boolean(), chosen: z.array(z.string()).readonly() })
 
-/** The selected columns are saved separately for each stack, standalone service and node. */
+/**
+ * Tracks which fields of structured log lines are shown as columns. The selection is saved in browser storage,
+ * separately for each stack, each node, and each service that is not in a stack.
+ */
 export function useLogColumns(
   target: LogTarget,
   targetServices: readonly Service[],

@@ -4,13 +4,13 @@ import type { Span } from './LogHistogram.tsx'
 import type { ScrollTarget } from './LogLines.tsx'
 import type { LogTarget } from './logSource.ts'
 
-/** When the user asks for the lines around a line, the viewer shows this much time before and after it. */
+/** When the user views a log line in context, the log shows this much time before and after that line. */
 const CONTEXT_MS = 15_000
 
 export type LogPosition = ReturnType<typeof useLogPosition>
 
 export function useLogPosition(target: LogTarget) {
-  /** The key of the line with the current match. */
+  /** The key of the line that contains the selected search match. */
   const [hit, setHit] = useState<number | null>(null)
   const [span, setSpan] = useState<Span | null>(null)
   const [moment, setMoment] = useState<number | null>(null)

@@ -1,5 +1,5 @@
-// Activates a node, then offers to rebalance in a notification. A second dialog would open right under the
-// pointer and could be confirmed by accident.
+// A dialog that activates nodes, then offers to rebalance services. The offer is a notification, because a
+// second dialog would open right under the pointer and could be confirmed by accident.
 import { Button } from '@mantine/core'
 import { notifications } from '@mantine/notifications'
 import { useState } from 'react'
@@ -71,7 +71,10 @@ function offerRebalance(connectionId: string, services: readonly string[], nodes
   })
 }
 
-/** Treats the nodes as active, because the cluster state may not reflect the change yet. */
+/**
+ * Returns the names of the services whose tasks are spread unevenly. The nodes in `actions` count as active,
+ * even if the cluster state does not show their activation yet.
+ */
 function findUnbalancedServices(state: ClusterSnapshot, actions: readonly Availability[]): readonly string[] {
   const activated = new Set(actions.map((each) => each.node))
   const nodes = state.nodes.map((node) =>

@@ -35,8 +35,8 @@ export function DrainDialog({ actions: requested, ...common }: DrainDialogProps)
   const [startedMoves, setStartedMoves] = useState<readonly Operation[]>([])
   const nodes = actions.map(({ node }) => node)
   const moves = useDrainMoves(common.connectionId, nodes, startedMoves)
-  // Restore the focus after switching between the two forms. The switch removes the focused button, and the
-  // dialog sets the focus only when it opens.
+  // Switching between the drain form and the move form removes the focused button. The dialog sets the focus
+  // only when it opens, so focus the new form here.
   useDidUpdate(
     () => document.querySelector<HTMLElement>('[role="dialog"] [data-autofocus]')?.focus(),
     [serviceToMove],

@@ -1,4 +1,4 @@
-// Builds the palette entries for a query that contains a verb, such as `restart web` or `logs shop`.
+// Builds the command palette entries for a query that contains a verb, such as `restart web` or `logs shop`.
 import { offers, type ActionInput } from '../../../shared/actions/index.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
@@ -9,7 +9,7 @@ import { findMatches } from './search.ts'
 import { serviceNames, nodeNames, stackNames, isNameMatch, type SearchItem } from './searchItems.ts'
 import { addTerminalEntries } from './terminalEntries.ts'
 
-/** A verb that opens one of an object's pages. */
+/** A command such as "Logs of" or "Edit" that opens a page for a stack, service or node. */
 interface PageVerb {
   readonly label: string
   readonly keywords: string
@@ -51,7 +51,7 @@ const pageVerbs: readonly PageVerb[] = [
   },
 ]
 
-/** Shortcuts that work on a service's page and table row. */
+/** Keyboard shortcuts by action label. They work on a service's page and on its row in the services table. */
 const actionKeys: Readonly<Record<string, string>> = { Scale: 'S', Restart: 'R' }
 
 export function addActionEntries(
@@ -63,7 +63,8 @@ export function addActionEntries(
   const { id: connectionId, name: note } = connection
   const isReadOnly = connection.readOnly || problem !== null
   const add = (label: string, effect: PaletteEffect, { rest, distance }: VerbMatch, key?: string): void => {
-    // If the query is only the start of a verb, rank the action lower, because the user may be typing an object's name.
+    // If the query is only an incomplete verb, such as `re`, the user may be typing a name such as `redis`
+    // instead. Rank the action lower in that case.
     const isMatch = rest.length > 0 || label.toLowerCase().startsWith(`${words[0] ?? ''} `)
     const entry = {
       id: `${label} ${connectionId}`,

@@ -1,4 +1,4 @@
-// Defines the types and group names that all sources of palette entries share.
+// Types and group names shared by the modules that build command palette entries.
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { TerminalTarget } from '../../../shared/model/terminal.ts'
 import type { ClusterSnapshot } from '../../api/cluster.ts'
@@ -24,7 +24,7 @@ export interface PaletteEntry {
   readonly note: string
   readonly status: Status | null
   readonly effect: PaletteEffect
-  /** The equivalent keyboard shortcut. */
+  /** The keyboard shortcut that does the same as this entry. */
   readonly keys?: readonly string[]
 }
 
@@ -33,7 +33,10 @@ export type PaletteClusterState = Pick<
   'connection' | 'info' | 'nodes' | 'services' | 'networks' | 'tasksByNode' | 'tasksByService' | 'problem'
 >
 
-/** The names of the secrets, configs and volumes in the current cluster. They are not part of the cluster state. */
+/**
+ * The names of the secrets, configs and volumes in the current cluster. The cluster state does not include
+ * these objects, so the palette loads their names separately.
+ */
 export interface ExtraObjectNames {
   readonly secrets: readonly string[]
   readonly configs: readonly string[]

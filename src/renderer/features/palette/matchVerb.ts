@@ -1,6 +1,9 @@
 import { isMistyped } from './search.ts'
 
-/** A query that matches an action. `rest` holds the remaining words, which name the target. */
+/**
+ * The result of finding an action's verb in a query. `rest` holds the other words, such as `web` in
+ * `restart web`. A lower `distance` means a better match.
+ */
 export interface VerbMatch {
   readonly rest: readonly string[]
   readonly distance: number
@@ -9,9 +12,10 @@ export interface VerbMatch {
 const stopWords: ReadonlySet<string> = new Set(['the', 'a', 'of', 'to', 'on', 'in', 'for'])
 
 /**
- * Matches the first or last word of the query against the start of the action's verb.
- * A typo is tolerated in longer words. Returns null if neither word matches.
- * @param keywords space-separated synonyms
+ * Looks for an action's verb at the start or end of the query, and returns null if it is at neither. The verb
+ * may be incomplete. At the start of the query, it may also be a synonym, or contain a typo if it has at least
+ * four letters.
+ * @param keywords synonyms of the verb, separated by spaces
  */
 export function matchVerb(words: readonly string[], label: string, keywords = ''): VerbMatch | null {
   const own = label.toLowerCase().split(' ')

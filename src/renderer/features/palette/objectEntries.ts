@@ -1,4 +1,4 @@
-// Builds the palette entries that open an object, such as a service, a node or a secret.
+// Builds the command palette entries that open an object, such as a service, a node or a secret.
 import type { Connection } from '../../../shared/model/connection.ts'
 import { address } from '../../api/addresses.ts'
 import { nodeStatus, serviceStatus, type Status } from '../../ui/status.ts'
@@ -54,7 +54,10 @@ export function addObjectEntries(
   )
 }
 
-/** Returns tasks only if the query has a slot number or task ID. A plain service name should find the service. */
+/**
+ * Returns tasks only if the query contains a slot number (`web.2`) or a task ID. A search for `web` should list
+ * the service, not each of its tasks.
+ */
 function findTaskCandidates(
   { services, tasksByService }: PaletteClusterState,
   words: readonly string[],

@@ -1,4 +1,4 @@
-// Collects the palette's results for a query from all connected clusters, then groups and ranks them.
+// Searches all connected clusters for the command palette's query, then groups and ranks the results.
 import { getAffectedResources } from '../../../shared/actions/index.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
 import { canOpenPage } from '../people/useStackScope.ts'
@@ -16,7 +16,7 @@ import { addObjectEntries, addExtraObjectEntries } from './objectEntries.ts'
 import { findFuzzyMatches, MAX_RESULTS, findMatches } from './search.ts'
 import { clusterEntry, pageEntries, commandEntries } from './staticEntries.ts'
 
-/** Breaks ties between groups that match equally well. */
+/** If several groups of results match the query equally well, they are listed in this order. */
 const groupOrder: readonly string[] = [
   actionsGroup,
   terminalsGroup,
@@ -33,12 +33,12 @@ const groupOrder: readonly string[] = [
   'Swarmdeck',
 ]
 
-/** Ranks matches in other clusters below all matches in the current one. */
+/** Added to the match distance of results from other clusters, so that the current cluster's results come first. */
 const OTHER_CLUSTER_PENALTY = 10
 
 /**
- * @param query the search text. It may combine a verb and a target, as in `sca shop` or `shop restart`.
- * @param at the ID of the current cluster. Results from this cluster come first.
+ * @param query the search text. It may combine a verb and a target, as in `scale shop` or `shop restart`.
+ * @param currentConnectionId identifies the cluster that is open. Results from this cluster come first.
  */
 export function paletteEntries(
   states: readonly PaletteClusterState[],
@@ -51,7 +51,7 @@ export function paletteEntries(
   const ordered = states.toSorted((a, b) => Number(a.connection.id !== at) - Number(b.connection.id !== at))
   const current = ordered.find(({ connection }) => connection.id === at)
   const groups = new Map<string, { readonly entry: PaletteEntry; readonly distance: number }[]>()
-  /** Ranks by cluster first, then by match quality. */
+  /** Returns a function that adds one cluster's entries, and ranks them lower if it is not the current cluster. */
   const addEntryFor =
     ({ connection }: PaletteClusterState): AddEntry =>
     (entry, distance) =>
@@ -93,7 +93,7 @@ export function paletteEntries(
     .flatMap(({ entries }) => entries.map(({ entry }) => entry))
 }
 
-/** Whether a token limited to these stacks can use the entry. */
+/** Whether the entry is available to a user whose access token is limited to the given stacks. */
 function isAllowedForStacks(effect: PaletteEffect, stacks: string[]): boolean {
   if (effect.kind === 'act') return getAffectedResources([effect.action]) !== null
   if (effect.kind === 'terminal') return effect.target.kind === 'task'

@@ -1,4 +1,4 @@
-// Converts services, nodes and stacks into items that the palette can search.
+// Converts services, nodes and stacks into items that the command palette can search.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Searchable } from './search.ts'
@@ -6,7 +6,10 @@ import type { Searchable } from './search.ts'
 export interface SearchItem<T> extends Searchable {
   readonly value: T
   readonly label: string
-  /** Keywords such as `port 9093`. If the query matches a keyword but not the name, the result shows that keyword. */
+  /**
+   * Searchable details such as `port 9093`. If the query matches a detail instead of the name, the result shows
+   * that detail to explain the match.
+   */
   readonly traits: readonly string[]
 }
 
@@ -14,7 +17,7 @@ export const toSearchItem = <T>(value: T, label: string, traits: readonly string
   value,
   label,
   name: label.toLowerCase(),
-  // Remove the leading word "address", which the query `add node` would otherwise match.
+  // A node's keywords start with "address". Remove that word, or a query that contains `add` would match every node.
   keywords: traits
     .join('\n')
     .toLowerCase()
@@ -23,8 +26,8 @@ export const toSearchItem = <T>(value: T, label: string, traits: readonly string
 })
 
 /**
- * Caches results by object identity. This works because a list in the cluster state is replaced only when its
- * contents change.
+ * Caches results by the identity of the argument. Objects and lists in the cluster state are immutable, so a
+ * cached result never becomes stale.
  */
 function memoize<Item extends object, Result>(make: (items: Item) => Result): (items: Item) => Result {
   const cache = new WeakMap<Item, Result>()
@@ -56,7 +59,7 @@ export const stackNames = memoize((services: readonly Service[]) =>
 )
 
 /**
- * Actions are offered for an object only if the query matches its name. A match on a label or image is not
- * enough.
+ * Whether the query matched the object's name, as opposed to a keyword such as a label or image. The palette
+ * offers actions only for objects that match by name.
  */
 export const isNameMatch = ({ distance }: { readonly distance: number }): boolean => distance < 4

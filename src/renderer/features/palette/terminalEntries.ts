@@ -1,4 +1,4 @@
-// Builds the palette entries that open a terminal on a node or in a running task.
+// Builds the command palette entries that open a terminal on a node or in a running task.
 import type { TerminalTarget } from '../../../shared/model/terminal.ts'
 import { terminalsGroup, type PaletteEntry, type PaletteClusterState } from './entryTypes.ts'
 import { findMatches } from './search.ts'

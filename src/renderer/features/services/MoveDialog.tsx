@@ -1,4 +1,4 @@
-// Moves a service to another node together with its local volumes.
+// A dialog that moves a service and its local volumes to another node.
 import { Group, Select, TextInput } from '@mantine/core'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { ClusterContext, nodeOf, serviceOf, useCluster, useLiveCluster } from '../../api/cluster.ts'
@@ -12,7 +12,7 @@ interface MoveDialogProps extends Pick<
   ActionFormProps,
   'connectionId' | 'onTitle' | 'onClose' | 'onAccepted'
 > {
-  /** If `node` is empty, the user chooses the node. */
+  /** If `action.node` is empty, the user chooses the destination node in the dialog. */
   readonly action: Extract<ActionInput, { readonly kind: 'service.move' }>
   /** The IDs or hostnames of the nodes that the user is about to drain. */
   readonly draining?: readonly string[]
@@ -56,7 +56,8 @@ function MoveForm({ action, draining = [], ...props }: MoveDialogProps) {
           value={nodeOf(state, node)?.id ?? null}
           onChange={(id) => form.set({ node: id ?? '' })}
           error={available.length === 0 && 'No other node is available. Add or activate a node first.'}
-          // Choosing a node with Enter must not confirm a preview that is still loading.
+          // If Enter reaches the form while the preview is loading, the form is submitted as soon as the preview
+          // has loaded. Choosing a node with Enter must not start the move in this way.
           onKeyDown={(event) => event.key === 'Enter' && event.stopPropagation()}
           allowDeselect={false}
           searchable={targets.length > 8}

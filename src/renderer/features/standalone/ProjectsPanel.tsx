@@ -26,7 +26,7 @@ import { operationStatus } from '../operations/operationStatus.ts'
 import classes from './Standalone.module.css'
 import { StartProjectDialog } from './StartProjectDialog.tsx'
 
-/** There is no event stream for these containers, so they are polled. */
+/** Swarmdeck does not watch Docker events for Compose containers, so the list of projects is polled. */
 const POLL_INTERVAL_MS = 3000
 
 export function ProjectsPanel({ connection }: { readonly connection: Connection }) {
@@ -88,8 +88,8 @@ export function ProjectsPanel({ connection }: { readonly connection: Connection 
       {projects.isPending && <LoadingRows label="Loading projects" rows={2} />}
       {projects.data !== undefined && list.length === 0 && (
         <p className={classes.note}>
-          No projects yet. You can run a Compose file on this host without a swarm, using the host’s own
-          Compose.
+          No projects yet. You can run a Compose file without a swarm. Swarmdeck uses the Docker Compose that
+          is installed on this host.
         </p>
       )}
       <ul className={classes.projects}>
@@ -109,7 +109,7 @@ export function ProjectsPanel({ connection }: { readonly connection: Connection 
   )
 }
 
-/** The most recent project operation on this connection. */
+/** Returns the most recent Compose operation on this connection, such as starting a project. */
 function useProjectOperation(connectionId: string): Operation | null {
   const operations = useOperations()
   return (
@@ -201,8 +201,6 @@ function statusOf({ state, health, exitCode }: ProjectContainer): Status {
   }
 }
 
-// Takes a Compose project down, with or without its volumes.
-
 interface TakeDownDialogProps {
   readonly connectionId: string
   readonly project: string
@@ -231,7 +229,7 @@ function TakeDownDialog({ connectionId, project, control }: TakeDownDialogProps)
   )
 }
 
-// Shows live Compose output and the final result.
+/** Shows the output of a Compose command while it runs, and then its result. */
 
 function ProjectOutput({ operation }: { readonly operation: Operation }) {
   const client = useClient()

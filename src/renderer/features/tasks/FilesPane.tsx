@@ -235,7 +235,7 @@ function useDownload(connectionId: string, { id, name }: Task): (path: string) =
   )
 }
 
-/** Asks for confirmation before replacing existing files. */
+/** Returns a function that uploads files to `folder`. The user must confirm before existing files are replaced. */
 function useUpload(
   connectionId: string,
   task: Task,

@@ -69,7 +69,7 @@ it.each([
   expect(send).not.toHaveBeenCalled()
 })
 
-it('shows a request error at its field or in a notice, and keeps the input', async () => {
+it('shows a request error next to its field or in a notice, and keeps the entered values', async () => {
   const send = vi
     .fn()
     .mockRejectedValueOnce(new AppError('input.invalid', 'Taken.', { field: 'name' }))
@@ -86,7 +86,7 @@ it('shows a request error at its field or in a notice, and keeps the input', asy
   expect(nameField().value).toBe('web2')
 })
 
-it('does not submit the form that opened its dialog', async () => {
+it('does not submit the outer form when a dialog inside it is submitted', async () => {
   const [outer, send] = [vi.fn(), vi.fn()]
   render(<form onSubmit={outer}>{createPortal(<Example send={send} />, document.body)}</form>)
   await userEvent.type(nameField(), 'web{Enter}')
@@ -94,7 +94,7 @@ it('does not submit the form that opened its dialog', async () => {
   expect(outer).not.toHaveBeenCalled()
 })
 
-it('follows a suggestion until the user changes that field', () => {
+it('uses the latest suggested value until the user edits that field', () => {
   const { result, rerender } = renderHook(
     (host: string) => useFormState({ initial: { host: '', port: 22 }, suggested: { host } }),
     { initialProps: 'node1' },
@@ -115,7 +115,7 @@ it('is no longer dirty after a change is reverted', () => {
   expect(result.current.isDirty).toBe(false)
 })
 
-it('reports nested errors at their parents, and prefers additional checks', () => {
+it('reports a nested error for its parent fields too, and prefers custom checks over schema errors', () => {
   const list = z.object({ tags: z.array(z.string().min(1, 'Empty.')) })
   expect(validate(list, { tags: ['a', ''] }).errors).toEqual({ tags: 'Empty.', 'tags.1': 'Empty.' })
   expect(validate(list, { tags: [''] }, { tags: 'Taken.' }).errors?.['tags']).toBe('Taken.')

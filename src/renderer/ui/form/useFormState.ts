@@ -13,7 +13,7 @@ type NameOfType<Values, Type> = {
 type Validator<Values, Data> = (values: Values) => Validated<Data>
 
 interface FormOptions<Values> {
-  /** Read only on the first render. */
+  /** Changes to this option after the first render are ignored. */
   readonly initial: Values
   /** Default values that may load after the first render. A default applies until the user edits that field. */
   readonly suggested?: NoInfer<Partial<Values>>
@@ -21,14 +21,17 @@ interface FormOptions<Values> {
    * When to show validation errors:
    * - `always` (default): while the user types.
    * - `afterSubmit`: while the user types, but only after the first submit.
-   * - `onSubmit`: only on submit. Editing clears `failure` and the errors of corrected fields.
+   * - `onSubmit`: only on submit. An edit clears the request error and the errors of fields that are now valid.
    */
   readonly showErrors?: 'always' | 'afterSubmit' | 'onSubmit'
   /** Fields that show no validation error while they are empty. */
   readonly quietIfEmpty?: readonly NoInfer<Name<Values>>[]
-  /** Normalizes the values on submit. Blur handlers are not enough, because pressing Enter does not blur the field. */
+  /**
+   * Cleans up the values before they are validated and submitted. Doing this only on blur is not enough, because
+   * Enter submits the form without blurring the field.
+   */
   readonly normalize?: NoInfer<(values: Values) => Values>
-  /** Maps a request error to field errors. Return null to show it as the form-level `failure` instead. */
+  /** Converts a request error to field errors. Return null to report the error for the whole form, in `failure`. */
   readonly toFieldErrors?: (error: AppErrorData, values: NoInfer<Values>) => FieldErrors | null
 }
 
@@ -44,17 +47,17 @@ interface InputProps<Value, Change> {
 export interface FormState<Values, Data = Values> {
   readonly values: Values
   readonly initial: Values
-  /** Undefined while the values are invalid. */
+  /** The validated data to submit. Undefined while the values are invalid. */
   readonly data: Data | undefined
   readonly isValid: boolean
-  /** The comparison with the initial values does not detect changes to a Set or a Map. */
+  /** Whether the values differ from the initial values. Changes to a Set or a Map are not detected. */
   readonly isDirty: boolean
   /** True after the first attempt to submit, even if the values were invalid. */
   readonly wasSubmitted: boolean
   readonly isPending: boolean
-  /** The errors to show now. */
+  /** The field errors to display. Depending on `showErrors`, an invalid field may not be listed yet. */
   readonly errors: FieldErrors
-  /** The error of the last request, unless it belongs to a field. */
+  /** The error of the last request. Null if there was no error, or if it is shown next to a field instead. */
   readonly failure: AppErrorData | null
   readonly set: (changes: Partial<Values>) => void
   readonly setErrors: (errors: FieldErrors) => void
@@ -62,22 +65,22 @@ export interface FormState<Values, Data = Values> {
   /** Calls `send` if the values are valid. If `send` fails, the values are kept. */
   readonly submit: (send: SubmitHandler<Data>) => void
   readonly onSubmit: (send: SubmitHandler<Data>) => (event: SyntheticEvent) => void
-  /** For TextInput, PasswordInput and Textarea. */
+  /** Returns the props for a TextInput, PasswordInput or Textarea. */
   readonly text: <Key extends NameOfType<Values, string>>(
     name: Key,
   ) => InputProps<Values[Key], { readonly currentTarget: { readonly value: string } }>
-  /** For Checkbox and Switch. */
+  /** Returns the props for a Checkbox or Switch. */
   readonly checkbox: (name: NameOfType<Values, boolean>) => {
     readonly checked: boolean
     readonly onChange: (event: { readonly currentTarget: { readonly checked: boolean } }) => void
   }
-  /** For a Select that cannot be cleared. */
+  /** Returns the props for a Select that always has a value. An attempt to clear the selection is ignored. */
   readonly select: <Key extends Name<Values>>(name: Key) => InputProps<Values[Key], Values[Key] | null>
-  /** For any input that passes its value to `onChange`. */
+  /** Returns the props for any input that calls `onChange` with the new value instead of an event. */
   readonly field: <Key extends Name<Values>>(name: Key) => InputProps<Values[Key], Values[Key]>
 }
 
-/** `validate` turns the values into the data to send. Without it, the values are sent as they are. */
+/** `validate` checks the values and converts them to the data to submit. If omitted, the values are sent as is. */
 export function useFormState<Values extends object, Data>(
   options: FormOptions<Values> & { readonly validate: Validator<NoInfer<Values>, Data> },
 ): FormState<Values, Data>
@@ -116,7 +119,8 @@ export function useFormState<Values extends object>(
     ...pickErrorMessages(form.errors),
   }
 
-  // Avoid Mantine's setFieldValue and getInputProps. They clone all values on each keystroke, which defeats memoization.
+  // Do not use Mantine's setFieldValue or getInputProps. They clone all values on each keystroke, so anything
+  // that is memoized on a value would be recomputed.
   const set = (changes: Partial<Values>) => {
     form.setValues(changes)
     form.setTouched({

@@ -1,19 +1,20 @@
 import type { z } from 'zod'
 import type { AppErrorData } from '../../../shared/errors.ts'
 
-/** Messages by field path, such as `name` or `jump.0.port`. */
+/** Error messages, keyed by a field path such as `name` or `jump.0.port`. */
 export type FieldErrors = Readonly<Record<string, string>>
 
 export type Validated<Data> =
   | { readonly data: Data; readonly errors?: undefined }
   | { readonly data?: undefined; readonly errors: FieldErrors }
 
-/** Custom validation results by field. A string is an error message, and any other value means valid. */
+/** The results of custom checks, by field. A string is an error message. Any other value means the field is valid. */
 export type Checks = Readonly<Record<string, string | false | null | undefined>>
 
 /**
- * Reports only the first error for each field. Errors from `checks` take precedence over errors from the schema.
- * An error at `domains.2` is also reported at `domains`, because one input may edit the whole list.
+ * Validates `input` and reports the first error for each field. Errors from `checks` take precedence over errors
+ * from the schema. A nested error, such as one for `domains.2`, is also reported for `domains`, because the form
+ * may have a single input for the whole list.
  */
 export function validate<Data>(
   schema: z.ZodType<Data>,

@@ -38,7 +38,8 @@ function NewPreviewDialog({
     queryFn: ({ signal }) => client.previews.offers({ connectionId, app: app.name }, { signal }),
     retry: false,
     gcTime: 0,
-    // Do not refetch. Otherwise, a fork's commit could change after the user has selected it.
+    // Do not refetch. Selecting a pull request from a fork approves one specific commit, and a refetch could
+    // replace it with a newer commit that the user has not reviewed.
     staleTime: Infinity,
   })
   const form = useFormState<{ selectedValue: string | null }>({ initial: { selectedValue: null } })

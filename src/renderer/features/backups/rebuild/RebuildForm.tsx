@@ -1,5 +1,5 @@
-// The form for restoring a cluster, a stack or a lost node. It shows the node mapping, the missing secrets
-// and the restore plan.
+// The form for restoring a cluster, a stack or a lost node from backups. The user chooses a replacement for
+// each old node, enters the values of missing secrets, and reviews the restore plan.
 import { useQuery } from '@tanstack/react-query'
 import type { ActionOf } from '../../../../shared/actions/index.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
@@ -35,7 +35,7 @@ export function RebuildForm({ scope, ...props }: RebuildFormProps) {
   const proposal = useQuery({
     queryKey: ['rebuildProposal', connectionId, scope],
     queryFn: ({ signal }) => client.rebuild.propose({ connectionId, scope }, { signal }),
-    // The mapping must not change after the user has checked it.
+    // Never refetch, because the proposed replacement nodes must not change after the user has reviewed them.
     staleTime: 'static',
     gcTime: 0,
   })
@@ -63,7 +63,7 @@ export function RebuildForm({ scope, ...props }: RebuildFormProps) {
   const names = secrets.map(({ name }) => name)
   const entered = [...secretValues].filter(([name, value]) => names.includes(name) && value !== '')
   const missing = names.filter((name) => !secretValues.get(name))
-  // The fields are outside the form, so that pressing Enter in a list cannot start the restore.
+  // The fields are outside the `form` element, so that choosing a node with Enter cannot start the restore.
   return (
     <div className={classes.form}>
       <NodeMapping

@@ -157,7 +157,7 @@ function Editor({ service, live, names }: EditorProps) {
       : changes.length === 0 && !hasErrors
         ? 'No changes to save'
         : consent.isMissing
-          ? 'Confirm that the service continues without its current data'
+          ? 'Confirm that the service may run without its current data'
           : null)
   const submit = form.onSubmit(
     () => {
@@ -324,7 +324,7 @@ function Editor({ service, live, names }: EditorProps) {
   )
 }
 
-/** Raw JSON for the settings that the form has no fields for. */
+/** Shows the settings that the form cannot edit, as read-only JSON. */
 function OtherSettings({ live }: { readonly live: Json }) {
   const uneditableFields = getUneditableFields(live)
   if (Object.keys(uneditableFields).length === 0) return null

@@ -1,4 +1,4 @@
-// The wizard's first page, where the user enters or selects servers and provides SSH credentials for them.
+// The first page of the setup wizard. The user enters or selects servers and provides their SSH credentials.
 import { ActionIcon, Button, Textarea, Tooltip } from '@mantine/core'
 import { IconArrowRight, IconTrash, IconUserCog } from '@tabler/icons-react'
 import { type FormEvent, type KeyboardEvent, useCallback, useState } from 'react'
@@ -178,8 +178,8 @@ function MachineList() {
 }
 
 /**
- * Adds the entered servers to the setup. Missing usernames are looked up in ~/.ssh/config.
- * The returned function rejects and adds nothing if ~/.ssh/config cannot be read.
+ * Returns a function that adds servers to the setup wizard. If an address has no username, the function looks
+ * it up in ~/.ssh/config. If that file cannot be read, the function rejects and adds no servers.
  */
 function useAddHosts(): (hosts: readonly ParsedHost[]) => Promise<void> {
   const { change } = useSetup()

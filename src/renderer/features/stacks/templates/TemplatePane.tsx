@@ -1,4 +1,4 @@
-// A template's prefilled form, with a summary of the resources it will create.
+// The form for creating a stack from a template, with a summary of the resources that will be created.
 import { ActionIcon, Button, NumberInput, Select, Switch, TextInput, Tooltip } from '@mantine/core'
 import { useMutation } from '@tanstack/react-query'
 import { IconRefresh, IconX } from '@tabler/icons-react'
@@ -251,7 +251,7 @@ function FieldInput({ field, value, error, onChange }: FieldInputProps) {
       {...shared}
       classNames={{ input: classes.mono ?? '' }}
       inputWrapperOrder={['label', 'input', 'description', 'error']}
-      description={`${field.description === '' ? '' : `${field.description} `}Generated. Copy it now: it is not shown again.`}
+      description={`${field.description === '' ? '' : `${field.description} `}This password was generated. Copy it now: it is not shown again.`}
       onChange={(event) => onChange(event.currentTarget.value)}
       rightSectionWidth={56}
       rightSection={
