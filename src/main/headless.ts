@@ -31,7 +31,8 @@ async function main(): Promise<void> {
   const { env, platform } = process
   const dataDir = options.dataDir ?? defaultDataDir({ platform, homeDir: homedir(), env })
   const log = openLog(dataDir)
-  // Log stray errors (such as a socket that closes twice) instead of exiting, so other clusters keep working.
+  // Log unhandled errors, such as a socket that closes twice, instead of exiting. A problem with one cluster
+  // must not disconnect the others.
   process.on('unhandledRejection', (error) => log('error', 'Unhandled rejection', { error }))
   process.on('uncaughtException', (error) => log('error', 'Uncaught exception', { error }))
 
@@ -74,7 +75,8 @@ async function main(): Promise<void> {
     warnIfInsecure(options.listen, token)
     log('info', 'The browser host is ready', { address: host.address, version })
     const address = `${host.address}#token=${token}`
-    // Avoid printing the token unless stdout is a terminal. It could end up in the system journal, which other users can read.
+    // If the token is stored in a file, print it only to a terminal. Redirected output could end up in the
+    // system journal, which other users can read.
     const showToken = tokenFile === null || process.stdout.isTTY
     console.log(
       `Swarmdeck is ready at ${showToken ? address : `${host.address}, with the token in ${tokenFile}`}`,

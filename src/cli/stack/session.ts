@@ -1,4 +1,4 @@
-// Starts the application without background work, for the duration of one command.
+// Starts Swarmdeck for a single CLI command and shuts it down afterward. No background jobs run.
 import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
@@ -82,7 +82,7 @@ export async function withSession<T>(
 }
 
 async function openCliSecretStore({ keyFile }: Options, cwd: string) {
-  if (keyFile === undefined) return sessionSecrets('Commands cannot use the keychain.')
+  if (keyFile === undefined) return sessionSecrets('The command line cannot use the system keychain.')
   const key = await readInputFile(resolve(cwd, keyFile))
   try {
     return keyFileSecrets(key.toString().trim())
@@ -107,7 +107,10 @@ const clusterNotFoundError = ({ cluster }: Options, saved: readonly Connection[]
         : `Saved clusters: ${saved.map(({ name }) => name).join(', ')}.`,
   })
 
-/** The default hints refer to dialogs, which a terminal does not have. */
+/**
+ * Replaces an error's hint with advice for the command line, if the default hint refers to a dialog in the
+ * app.
+ */
 function withTerminalHint(error: AppError, isSaved: boolean): AppError {
   const withHint = (hint: string) => AppError.fromData({ ...error.toData(), hint })
   if (error.code === 'ssh.hostKeyUnknown')
@@ -117,7 +120,7 @@ function withTerminalHint(error: AppError, isSaved: boolean): AppError {
   if (error.code === 'ssh.secretNeeded' || error.code === 'ssh.passphraseNeeded')
     return withHint(
       isSaved
-        ? 'Commands cannot read credentials that the desktop app saved in the keychain. Load a key with ssh-add and switch the connection to the SSH agent, or use -H. For a browser host, pass its --key-file.'
+        ? 'The command line cannot read credentials that the desktop app saved in the keychain. Load a key with ssh-add and switch the connection to the SSH agent, or connect with -H. If the browser host saved the credentials, pass the same --key-file that it uses.'
         : 'Load the key into the SSH agent with ssh-add.',
     )
   if (error.code === 'connection.notConnected' && isSaved)

@@ -1,5 +1,5 @@
-// Runs the steps of an action in sequence or in parallel, and reports which were done, skipped or reverted.
-// Running the same steps again resumes the action, because each step first checks whether it is already done.
+// Runs the steps of an action in sequence or in parallel, and reports the state of each step.
+// A step can check whether its work is already done, so running the same steps again resumes the action.
 import { AppError } from '../../../shared/errors.ts'
 import type { OperationStep } from '../../../shared/model/operation.ts'
 import { RETRY_TIMEOUT_MS, unreachableError } from './timeouts.ts'
@@ -21,20 +21,20 @@ export interface StepProgress {
   readonly isUnreachable?: boolean
 }
 
-/** `superseded`: someone else made a conflicting change. */
+/** The result of a step. The state `superseded` means that someone else made a conflicting change. */
 export type Outcome =
   | { readonly state: 'done' | 'skipped' | 'superseded'; readonly detail: string }
   /** The user stopped the operation. `step` overrides the status shown for the step. */
   | { readonly state: 'stopped'; readonly step?: Pick<OperationStep, 'state' | 'detail'> }
   /**
-   * A failure that does not block later steps. `error` is thrown after all steps have run. If `error` is not set,
-   * `StepsSummary.done` determines the result of the operation.
+   * The step failed, but later steps still run. If `error` is set, it is thrown after the last step.
+   * Otherwise, `StepsSummary.done` determines the result of the operation.
    */
   | { readonly state: 'failed'; readonly detail: string; readonly error?: AppError }
 
 export interface Step {
   readonly title: string
-  /** Referenced by `needs`. */
+  /** Other steps list this ID in `needs` to depend on this step. */
   readonly id?: string
   /**
    * The IDs of the steps that must finish before this step starts. Defaults to the previous step. Steps whose
@@ -60,7 +60,7 @@ export interface Step {
 export interface StepsSummary {
   /** A short description of the overall progress. If missing or null, the latest step update is shown. */
   now?(): string | null
-  /** The result after all steps have run. A plain string means `converged`. */
+  /** Returns the result after all steps have run. A plain string is treated as a success message. */
   done(): string | Pick<StepStatus, 'state' | 'detail' | 'exitCode'>
   /**
    * Describes the state that a failed or stopped operation left behind. Returns one sentence without a period.
@@ -69,7 +69,7 @@ export interface StepsSummary {
   describeState(): string
 }
 
-/** Timeout for cleanup steps after the operation is stopped. */
+/** How long a cleanup step (a step with `always`) may keep running after the operation is stopped. */
 const CLEANUP_TIMEOUT_MS = 60_000
 const MAX_PARALLEL_STEPS = 8
 
@@ -194,7 +194,7 @@ interface QueuedUpdate {
 }
 
 /**
- * Tracks the state of all steps. A step that reports progress is paused until the caller has read the
+ * Tracks the state of all steps. A step that reports progress waits until the caller of `runSteps` has read the
  * report.
  */
 class StepTracker {
@@ -204,9 +204,9 @@ class StepTracker {
   readonly #list: OperationStep[]
   /** For each step, the indexes of its dependencies. */
   readonly #needs: ReadonlyArray<readonly number[]>
-  /** Steps that threw, and their dependents, which are skipped. */
+  /** The steps that threw an error, plus the steps that are skipped because they depend on a failed step. */
   readonly #blocked = new Set<number>()
-  /** Steps that Docker has accepted and that are only being polled. */
+  /** Steps whose request Docker has accepted. These steps are only waiting for the change to finish. */
   readonly #accepted = new Set<number>()
   readonly #progress = new Map<number, StepStatus['progress']>()
   readonly #queue: QueuedUpdate[] = []
@@ -278,7 +278,7 @@ class StepTracker {
     this.#progress.set(index, progress)
   }
 
-  /** Resolves once the update has been consumed. */
+  /** Queues a progress update. Resolves once the caller of `runSteps` has read it. */
   async report(update: StepProgress): Promise<void> {
     await new Promise<void>((acknowledge) => {
       this.#queue.push({ update, acknowledge })
@@ -355,7 +355,7 @@ class StepTracker {
     return state === 'done' || state === 'skipped' || (state === 'failed' && !this.#blocked.has(index))
   }
 
-  /** Whether every dependency has finished or will never start. */
+  /** Whether each dependency of the step has either finished or will never start. */
   #isOver(index: number, isEnding: boolean): boolean {
     return (this.#needs[index] ?? []).every((each) => {
       const state = this.#list[each]?.state
@@ -373,7 +373,7 @@ function getStepIndex(indexes: ReadonlyMap<string, number>, id: string): number 
   return index
 }
 
-/** Appends the current state to the error, so that the user need not guess what was done. */
+/** Appends `stateSummary` to the error message, so that the user knows which changes were already made. */
 function withStateSummary(error: unknown, stateSummary: string): AppError {
   if (!(error instanceof AppError))
     return new AppError('internal', `A step failed unexpectedly. ${stateSummary}.`, { cause: error })
@@ -395,11 +395,12 @@ const REQUEST_TIMEOUT_MS = 30_000
 const SERVER_ERROR_TIMEOUT_MS = 5 * 60_000
 
 /**
- * Sends a request, and retries while the connection or the swarm is down. Server errors are retried for a few
- * minutes. Aborting `signal` does not cancel a request in progress, because its result would be unknown.
- * Errors: `timeout` if the cluster is unreachable for `timeoutMs`.
- * @param request must be safe to repeat after a lost response
- * @returns null if the user stopped the operation first
+ * Sends a request to Docker, and retries while the connection or the swarm is down. Server errors are retried
+ * for up to five minutes. Throws `timeout` if the cluster stays unreachable for `timeoutMs`.
+ * Aborting `signal` does not cancel a request that was already sent, because the caller would not know
+ * whether Docker applied it.
+ * @param request must be idempotent, because it is sent again if its response is lost
+ * @returns null if the user stopped the operation before the request succeeded
  */
 export async function* retryRequest<T>(
   tools: StepTools,
@@ -445,7 +446,7 @@ const persistentFailureError = (error: AppError): AppError =>
   )
 
 /**
- * Polls until the change finishes.
+ * Polls Docker until the change that `follower` monitors has finished, and yields its progress.
  * @returns the final status, or null if the user stopped the operation
  */
 export async function* watch(
@@ -459,7 +460,7 @@ export async function* watch(
   }
   for await (const status of runFollower(follower, deps, signal)) {
     const { state, detail, progress, log, isUnreachable = false } = status
-    // The step logs the final result itself.
+    // `runStep` logs the final result, so omit that line here to avoid a duplicate.
     const lines = state === 'running' ? log : log.filter((line) => !line.endsWith(detail))
     yield { detail, log: lines, isUnreachable, ...(progress === null ? {} : { progress }) }
     if (state !== 'running') return status

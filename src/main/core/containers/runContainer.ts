@@ -1,4 +1,5 @@
-// Runs a helper container on one node and polls it until it exits. Survives a temporary loss of the connection.
+// Runs a helper container on one node and polls it until it exits. If the connection to the node drops
+// briefly, polling continues after the reconnect.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { pause } from '../../../shared/util/pause.ts'
@@ -29,10 +30,10 @@ const inspectSchema = z.object({
 })
 
 /**
- * Creates and starts a container, and always removes it afterward. `body` should request a TTY, so that the
- * logs are plain text.
- * @returns the exit code. For a nonzero code, also returns the last log lines, joined by `; `.
- * Errors: `image.unresolved`, engine errors, the signal's abort reason.
+ * Creates and starts a container, waits for it to exit, and always removes it afterward. `body` should
+ * request a TTY, so that Docker returns the logs as plain text.
+ * Throws `image.unresolved`, `timeout`, a Docker API error, or the signal's abort reason.
+ * @returns the exit code as `status`. If it is not 0, `output` holds the last log lines, joined by `; `.
  */
 export async function* runContainer(
   host: Host,
@@ -54,7 +55,7 @@ export async function* runContainer(
         response = await engineRequest(await host.engine(signal), request, signal)
       } catch (error) {
         signal.throwIfAborted()
-        // The container keeps running while the connection is down.
+        // Keep polling after a connection error, because the container continues to run on the node.
         if (!isTransientError(error)) throw error
         if (unreachableSince === null) yield { detail: `${description}; waiting for ${host.address}` }
         unreachableSince ??= Date.now()

@@ -16,7 +16,7 @@ export interface GitLocation {
   readonly ref: string
   /** A folder or file in the repository. Empty for the root. */
   readonly path: string
-  /** Also fetch submodules and Git LFS files. */
+  /** If true, submodules and Git LFS files are also fetched. */
   readonly whole?: boolean
 }
 
@@ -28,14 +28,13 @@ const CLONE_TIMEOUT_MS = 120_000
 
 /**
  * Clones a repository into a temporary folder, which is always removed afterward. `callback` receives the
- * resolved path and a function that runs git in the clone.
- * The clone is shallow unless the ref is an abbreviated commit. If the source is a plain folder, its current
- * contents are used.
- * Git never prompts for a password. It uses the local SSH agent, keys and credential helpers.
- * Errors:
- * - `git.missing`
- * - `git.failed`, which is also thrown for URL schemes that can run programs
- * - `input.invalid` if the path is not in the repository
+ * absolute path of `location.path` in the clone, and a function that runs git there.
+ * The clone is shallow unless the ref is an abbreviated commit. If the URL is a local folder that is not a
+ * repository, the folder's current contents are used.
+ * Git never prompts for a password. It uses the credentials saved in Swarmdeck, and the local SSH agent, keys
+ * and credential helpers.
+ * Throws `git.missing`, `git.loginNeeded` or `git.failed`. A URL scheme that can run programs is also
+ * rejected with `git.failed`. Throws `input.invalid` if the path is not in the repository.
  */
 export async function withClone<T>(
   location: GitLocation,
@@ -49,7 +48,7 @@ export async function withClone<T>(
   try {
     const limit = AbortSignal.any([signal, AbortSignal.timeout(CLONE_TIMEOUT_MS)])
     const clone = join(folder, 'clone')
-    // completeClone fetches Git LFS files later.
+    // Skip the Git LFS downloads during checkout, because `completeClone` fetches those files later.
     const env: RunOptions['env'] = location.whole === true ? { GIT_LFS_SKIP_SMUDGE: '1' } : {}
     const run = {
       folder,
@@ -74,7 +73,8 @@ export async function withClone<T>(
         await git('clone', '-q', '--depth', '1', '--single-branch', '--no-tags', ...branch, '--', url, clone)
       } catch (error) {
         if (limit.aborted || !/^[0-9a-f]{4,39}$/i.test(location.ref)) throw error
-        // Servers cannot resolve an abbreviated commit, so fetch the full history without file contents.
+        // A Git server cannot resolve an abbreviated commit. Fetch the full history without file contents,
+        // and resolve the commit locally.
         await git('clone', '-q', '--filter=blob:none', '--no-checkout', '--', url, clone)
         await git('-C', clone, 'checkout', '-q', location.ref, '--')
       }
@@ -96,7 +96,7 @@ export async function withClone<T>(
   }
 }
 
-/** On Windows, a virus scanner may briefly lock new files. */
+/** Retries the removal, because a virus scanner on Windows may briefly lock new files. */
 const removeClone = (folder: string): Promise<void> =>
   rm(folder, { recursive: true, force: true, maxRetries: 5 })
 
@@ -109,7 +109,7 @@ interface HistoryOptions {
 
 /**
  * Calls `callback` with a temporary bare repository that holds the latest commits of a branch or tag.
- * Errors: see `withClone`.
+ * Throws the same Git errors as `withClone`.
  */
 export async function withHistory<T>(
   { url: inputUrl, ref }: Pick<GitLocation, 'url' | 'ref'>,

@@ -1,4 +1,4 @@
-// Lets a local folder that is not a Git repository be used as a source.
+// Lets Swarmdeck clone a plain folder, which is a local folder that is not a Git repository.
 import { existsSync } from 'node:fs'
 import { stat, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'

@@ -9,7 +9,7 @@ import { isPullRequestRef, validateRef, withHistory, type GitLocation } from './
 
 /**
  * Resolves a branch, a tag or the default branch to a commit without cloning.
- * Errors: see `withClone`; also `git.failed` if the branch or tag does not exist.
+ * Throws the same Git errors as `withClone`, including `git.failed` if the branch or tag does not exist.
  */
 export async function getLatestCommit(
   { url: inputUrl, ref }: Pick<GitLocation, 'url' | 'ref'>,
@@ -41,7 +41,7 @@ export async function getLatestCommit(
   return commit
 }
 
-/** Sorted newest first. Errors: see `withClone`. */
+/** Returns the newest commit first. Throws the same Git errors as `withClone`. */
 export const listRecentCommits = (
   location: Pick<GitLocation, 'url' | 'ref'>,
   deps: GitDeps,
@@ -66,7 +66,7 @@ const parseCommitLog = (output: string): RepositoryCommit[] =>
  * Returns the commits after `commit` that change any of `files`, newest first. Paths are relative to the
  * repository root. The result is empty if `commit` is not in the branch's recent history, for example after
  * a force push.
- * Errors: see `getLatestCommit`.
+ * Throws the same errors as `getLatestCommit`.
  */
 export const commitsSince = (
   commit: string,
@@ -83,7 +83,10 @@ export const commitsSince = (
     )
   })
 
-/** Lists branch and tag names. A folder that is not a repository has none. Errors: see `getLatestCommit`. */
+/**
+ * Lists the branch and tag names. Both lists are empty for a folder that is not a repository. Throws the same
+ * errors as `getLatestCommit`.
+ */
 export async function listRefs(
   inputUrl: string,
   deps: GitDeps,
@@ -114,9 +117,9 @@ export interface Branches {
 }
 
 /**
- * Errors: see `getLatestCommit`.
- * @param only limits the query to this branch. A long list of branches is truncated and might not include
- * it.
+ * Lists the branches with their latest commits. Throws the same errors as `getLatestCommit`.
+ * @param only limits the query to this branch. Use it to look up a specific branch, because very long Git
+ * output is truncated and the full list might omit that branch.
  */
 export async function listBranches(
   inputUrl: string,

@@ -46,11 +46,14 @@ export interface RunOptions {
   readonly operation: 'cloned' | 'read' | 'written to'
   readonly timeoutMs: number
   readonly env?: Readonly<Record<string, string>>
-  /** Lifts the limit on the length of the output. */
+  /** If true, stdout is returned in full instead of being truncated to `MAX_OUTPUT_CHARS`. */
   readonly fullOutput?: true
 }
 
-/** Passes the credentials for this Git server in environment variables, which other users cannot read. */
+/**
+ * Returns environment variables that give git the saved credentials for the server in `url`. Unlike
+ * command-line arguments, environment variables are hidden from other users of the computer.
+ */
 function getCredentialEnv(url: string, { env, gitLogin }: GitDeps): Record<string, string> {
   const server = gitServerOf(url)
   const login = server === null ? null : (gitLogin?.(server) ?? null)
@@ -63,7 +66,7 @@ function getCredentialEnv(url: string, { env, gitLogin }: GitDeps): Record<strin
   }
 }
 
-/** Returns git's default ssh command with batch mode enabled, because no user is available to answer prompts. */
+/** Returns the SSH command that git would normally use, with batch mode added so that SSH never prompts. */
 async function sshCommand(env: GitDeps['env'], folder: string): Promise<string> {
   const fallback = env['GIT_SSH'] === undefined ? 'ssh' : shellQuote(env['GIT_SSH'])
   const command =
@@ -79,7 +82,7 @@ async function sshCommand(env: GitDeps['env'], folder: string): Promise<string> 
 const MAX_OUTPUT_CHARS = 100_000
 
 const GIT_OPTIONS = [
-  // A repository must not be able to run programs.
+  // These settings prevent an untrusted repository from running programs on this computer.
   'core.hooksPath=/dev/null',
   'protocol.ext.allow=never',
   'core.fsmonitor=false',
@@ -103,9 +106,10 @@ export async function runGit(
     GIT_ASKPASS: '',
     SSH_ASKPASS: '',
     GIT_SSH_COMMAND: await sshCommand(deps.env, folder),
-    // Prevents a redirect from HTTPS to HTTP.
+    // Allow HTTP only if the URL itself uses HTTP, so that a server cannot redirect from HTTPS to HTTP.
     GIT_ALLOW_PROTOCOL: `https:ssh:git:file${/^http:/i.test(url) ? ':http' : ''}`,
-    // Fixed dates make the commit for a plain folder reproducible.
+    // `snapshotFolder` commits the files of a local folder. With fixed dates, the same files always produce
+    // the same commit hash.
     GIT_AUTHOR_DATE: '2000-01-01T00:00:00Z',
     GIT_COMMITTER_DATE: '2000-01-01T00:00:00Z',
     GIT_CONFIG_NOSYSTEM: deps.env['GIT_CONFIG_NOSYSTEM'] ?? '0',
@@ -157,8 +161,8 @@ export async function runGit(
 }
 
 /**
- * Suggests a fix for an SSH failure. Swarmdeck suppresses SSH prompts, but the user can answer them by
- * running ssh in a terminal.
+ * Suggests a fix for an SSH failure. Swarmdeck suppresses SSH prompts, so each hint includes a command that
+ * the user can run in a terminal to answer them.
  */
 function getSshHint(stderr: string, url: string): { hint?: string } {
   const test = `git ls-remote ${shellQuote(redactUrl(url))}`
@@ -169,7 +173,7 @@ function getSshHint(stderr: string, url: string): { hint?: string } {
     }
   if (stderr.includes('Host key verification failed'))
     return {
-      hint: `Run this once on the computer that runs Swarmdeck, as the same user, and compare the fingerprint before you accept it: ${test}`,
+      hint: `Git does not trust this server’s host key yet. Run the following command on the computer that runs Swarmdeck, as the same user. Verify the fingerprint before you accept it: ${test}`,
     }
   if (/Permission denied \(.*publickey/.test(stderr))
     return {

@@ -20,7 +20,7 @@ const fail = (): Promise<string> => Promise.reject(new Error(`failed at ${Date.n
 describe('waitUntil', () => {
   const clock = { read: () => Date.now(), isDone: () => false, intervalMs: 100 }
 
-  it('reads immediately, and reports each value that it waits after', async () => {
+  it('reads immediately, and passes the latest value to onWait before each delay', async () => {
     const onWait = vi.fn<(now: number) => void>()
     expect(await finish(waitUntil({ ...clock, isDone: (now) => now === 200, onWait }))).toBe(200)
     expect(onWait.mock.calls).toEqual([
@@ -40,7 +40,7 @@ describe('waitUntil', () => {
     expect(await finish(waitUntil({ ...clock, timeoutMs: 0 }))).toBe(0)
   })
 
-  it('throws the timeout error only if the attempt after the deadline is not done', async () => {
+  it('makes a final attempt after the deadline, and times out only if that attempt also fails', async () => {
     const limited = { ...clock, timeoutMs: 50, timeoutError: (now: number) => new Error(`late at ${now}`) }
     expect(await finish(waitUntil({ ...limited, isDone: (now) => now === 100 }))).toBe(100)
     await expect(finish(waitUntil(limited))).rejects.toThrow('late at 200')
@@ -69,7 +69,7 @@ describe('retry', () => {
     expect(await finish(retry(async () => (Date.now() < 200 ? fail() : Date.now()), always))).toBe(200)
   })
 
-  it('throws an error that is not retryable immediately', async () => {
+  it('immediately throws an error that is not retryable', async () => {
     await expect(finish(retry(fail, { ...always, isRetryable: () => false }))).rejects.toThrow('failed at 0')
   })
 
@@ -106,7 +106,7 @@ describe('pollAttempts', () => {
     },
   )
 
-  it('counts from the start time, includes the current attempt, and leaves no timer after a break', async () => {
+  it('measures elapsed time from startedAt, including the current attempt, and leaves no timer when the loop exits', async () => {
     const { signal } = new AbortController()
     let elapsedMs = 0
     for await (const attempt of pollAttempts({ intervalMs: 100, signal, startedAt: -20 })) {

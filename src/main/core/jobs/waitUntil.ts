@@ -4,16 +4,16 @@ interface Schedule {
   /** The delay between the end of an attempt and the start of the next. */
   readonly intervalMs: number
   /**
-   * The timeout is checked between attempts, so it never interrupts one. A value of 0 allows exactly one
-   * attempt.
+   * The timeout is checked only between attempts, so a running attempt is never interrupted. A value of 0
+   * allows exactly one attempt.
    */
   readonly timeoutMs?: number
   readonly maxAttempts?: number
-  /** An abort ends the delay and throws the signal's reason. */
+  /** If the signal aborts, the delay ends early and the signal's reason is thrown. */
   readonly signal?: AbortSignal
   /**
-   * If true, one more attempt is made after the signal aborts. The request then throws its own error, such as
-   * `cancelled`.
+   * If true, one more attempt is made after the signal aborts. This lets the attempt fail with its own error,
+   * such as `cancelled`, instead of the signal's reason.
    */
   readonly attemptAfterAbort?: boolean
 }
@@ -23,11 +23,16 @@ interface WaitOptions<T> extends Schedule {
   readonly isDone: (value: T) => boolean
   /** Called before each delay, to report progress. */
   readonly onWait?: (value: T, attempt: number) => void
-  /** Creates the error to throw after the last attempt. If omitted, the last value is returned. */
+  /**
+   * Creates the error to throw if the time or the attempts run out. If omitted, the last value is returned
+   * instead.
+   */
   readonly timeoutError?: (value: T) => Error
 }
 
-/** Polls a value until it meets the condition, starting immediately. Rejects if a callback throws. */
+/**
+ * Calls `read` immediately, then repeatedly until `isDone` accepts its result. Rejects if a callback throws.
+ */
 export async function waitUntil<T>(options: WaitOptions<T>): Promise<T> {
   const { timeoutMs = Infinity, maxAttempts = Infinity, signal = new AbortController().signal } = options
   const deadline = Date.now() + timeoutMs
@@ -74,7 +79,7 @@ interface AttemptOptions extends Pick<Schedule, 'intervalMs' | 'attemptAfterAbor
 }
 
 /**
- * Drives a `for await` loop that polls. Use it instead of `waitUntil` if the loop has to yield progress.
+ * Yields once per polling attempt. Use it instead of `waitUntil` if the polling loop has to yield progress.
  * The first attempt starts immediately. The loop body enforces its own timeout by checking `elapsedMs`.
  * If the signal aborts, the loop ends without an error.
  */

@@ -25,7 +25,10 @@ const swarmRecord = z.object({ TLSInfo: tlsInfo })
 const infoRecord = z.object({ DockerRootDir: text })
 
 const defaultIntervals = {
-  /** How often certificate issuers are checked. Short, because a root CA rotation can finish in seconds. */
+  /**
+   * How often certificate issuers are checked. The interval is short because a root CA rotation can finish in
+   * seconds.
+   */
   signersMs: 5_000,
   /** The delay before retrying a node whose certificate could not be read. */
   failedMs: 60_000,
@@ -48,11 +51,10 @@ type ReadResult = Pick<NodeCertificate, 'from' | 'until' | 'error'>
 const pendingResult: ReadResult = { from: null, until: null, error: null }
 
 /**
- * Yields all nodes after each change, until `signal` aborts. Polls GET /nodes and GET /swarm, and reads each
- * certificate directly from its node.
- * A certificate is reread every hour, and whenever its issuer changes. A failed read is retried every
- * minute.
- * Unreachable nodes have an `error`. Nodes that have not been read yet have only null values.
+ * Yields the certificate status of all nodes whenever it changes, until `signal` aborts. Polls GET /nodes and
+ * GET /swarm for the issuers, and reads each certificate directly from its node.
+ * A certificate is reread every hour, and whenever its issuer changes. A failed read is retried every minute.
+ * Unreachable nodes have an `error`. Until a node's first read finishes, its dates and `error` are null.
  * @throws AppError if the manager cannot list the nodes
  */
 export async function* watchCertificates(
@@ -128,7 +130,7 @@ async function readCertificate(
   }
 }
 
-/** Falls back to the default directory if Docker is not responding. */
+/** Returns Docker's data directory on the host, or the default directory if Docker is not responding. */
 async function rootDirOf(host: Host, signal: AbortSignal): Promise<string> {
   try {
     const response = await requestJson(
@@ -143,7 +145,10 @@ async function rootDirOf(host: Host, signal: AbortSignal): Promise<string> {
   }
 }
 
-/** During a CA rotation, the issuer changes before the trusted root does, both for the swarm and for each node. */
+/**
+ * Reads each node's certificate issuer and trusted root, and compares both with the swarm's. Both are needed,
+ * because during a CA rotation the issuer changes before the trusted root does.
+ */
 async function readIssuers(engine: Engine, signal: AbortSignal): Promise<NodeIssuer[]> {
   const [rawNodes, rawSwarm] = await Promise.all([
     requestJson(engine, { path: '/nodes', about: 'the nodes' }, signal),

@@ -1,5 +1,5 @@
-// The live state of one cluster, shared by all consumers. It is read in full on connect, then updated from
-// events and polls. While disconnected, the last state is kept and marked as stale.
+// Keeps the state of one cluster up to date for the whole application. The state is read in full on connect,
+// then updated from Docker events and polls. While disconnected, the last state is kept and marked as stale.
 import { isDeepStrictEqual } from 'node:util'
 import type { CoalescedSource } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -32,19 +32,25 @@ import type { ResourcePressure } from './health/resourcePressure.ts'
 import { toSwarmError } from '../docker/swarmError.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
-/** The subset of EngineConnection that the feed uses. */
+/** The subset of `EngineConnection` that `ClusterFeed` uses. */
 export interface FeedConnection {
   readonly state: LinkState
   onState(listener: (state: LinkState) => void): () => void
   engine(): Engine
-  /** Called when the connected engine reports that it is no longer a manager. */
+  /**
+   * Called if the connected manager is locked or may be restarting, so that the connection can fail over to
+   * another manager.
+   */
   doubt?(error: AppError): void
 }
 
 /** Retry interval for a cluster that cannot be read. */
 const PROBLEM_RETRY_MS = 5_000
 const RESTART_RETRY_MS = 1_000
-/** The cluster counts as watched for this long after a request, because more requests are likely. */
+/**
+ * After a request for the cluster state, the cluster is polled at the full rate for this long, because more
+ * requests are likely.
+ */
 const WATCHED_FOR_MS = 30_000
 
 export interface FeedOptions {
@@ -52,12 +58,14 @@ export interface FeedOptions {
   readonly wasManager?: boolean
   /** Grace period in which a "not a manager" error counts as temporary, because Docker may be restarting. */
   readonly restartMs?: number
-  /** Loads the task exits that an earlier Swarmdeck run recorded, by service id. */
+  /**
+   * Loads the task exits that were recorded before Swarmdeck last quit. The result is keyed by service ID.
+   */
   readonly exitsOf?: (swarmId: string) => FeedSnapshot['exitsOf']
 }
 /**
- * The retry delay is reset if the feed runs this long without an error. After an earlier error, the delay
- * doubles.
+ * If syncing fails after running for at least this long, the retry delay is reset. If it fails sooner, the
+ * delay doubles.
  */
 const STABLE_ROUND_MS = 10_000
 const MAX_BACKOFF_MS = 10_000
@@ -81,9 +89,11 @@ export class ClusterFeed {
   #backups: ServiceBackups | null = null
   #poller: ClusterPoller | null = null
   #reading: AbortController | null = null
-  /** The engine being read. The connection can fail over to another manager at any time. */
+  /** The Docker client that the state is read from. It is stored to detect a failover to another manager. */
   #engine: Engine | null = null
-  /** Whether the current connection has synced. If not, the snapshot may be from an earlier connection. */
+  /**
+   * True once the state has been read over the current connection. Until then, the snapshot may be outdated.
+   */
   #fresh = false
   /** True if a caller needs all tasks, so a partial snapshot is not enough. */
   #needsAll = false
@@ -95,7 +105,6 @@ export class ClusterFeed {
   #wasManager: boolean
   readonly #restartMs: number
   readonly #earlierExits: NonNullable<FeedOptions['exitsOf']>
-  /** When the state was last requested. */
   #requestedAt = performance.now()
   /** When the engine first reported that it is not a manager, from `performance.now()`. */
   #restartsSince: number | null = null
@@ -117,14 +126,13 @@ export class ClusterFeed {
     return this.#snapshot.state
   }
 
-  /** Whether the state was read over the current connection. */
   get fresh(): boolean {
     return this.#fresh
   }
 
   /**
-   * The service's restart history.
-   * @param serviceId the full id
+   * Returns the service's restart history.
+   * @param serviceId the full service ID
    */
   exits(serviceId: string): Exits {
     return this.#snapshot.exitsOf.get(serviceId) ?? noExits
@@ -155,7 +163,7 @@ export class ClusterFeed {
     return this.#waitForState(signal, () => (this.#isFullySynced ? this.state : null))
   }
 
-  /** Like `synced`, but accepts a partial state and does not mark the cluster as watched. */
+  /** Like `synced`, but does not wait for all tasks to load and does not increase the polling rate. */
   partiallySynced(signal: AbortSignal): Promise<ClusterState> {
     return this.#waitForState(signal, () => (this.#fresh ? this.state : null))
   }
@@ -220,7 +228,7 @@ export class ClusterFeed {
     }
   }
 
-  /** Streams the full state, then coalesced changes, until `signal` aborts. */
+  /** Streams the full state and then its changes, until `signal` aborts. Pending changes are merged. */
   watch(signal: AbortSignal): CoalescedSource<ClusterChange> {
     return changeSource(
       () => toResetChange(this.state),
@@ -229,7 +237,10 @@ export class ClusterFeed {
     )
   }
 
-  /** Subscribes to changes and marks the cluster as watched. Returns an unsubscribe function. */
+  /**
+   * Subscribes to state changes and returns an unsubscribe function. The cluster is polled at the full rate
+   * while it has a subscriber.
+   */
   onDifference(listener: (change: ClusterChange) => void): () => void {
     this.#markWatched()
     this.#watchers.add(listener)
@@ -238,7 +249,7 @@ export class ClusterFeed {
 
   /**
    * Yields all tasks of a service after each change. Polls every second while the caller iterates.
-   * @param serviceId the full id
+   * @param serviceId the full service ID
    * @throws AppError `engine.notFound` once the service is removed
    */
   async *watchTasks(serviceId: string, signal: AbortSignal): AsyncGenerator<Task[], void, undefined> {
@@ -273,7 +284,10 @@ export class ClusterFeed {
     return () => this.#eventListeners.delete(listener)
   }
 
-  /** These setters store findings that do not come from the Docker API. The findings are kept after a resync. */
+  /**
+   * This setter and the following setters add the results of Swarmdeck's own checks to the state. Docker does
+   * not report these values, so they are also stored in fields and reapplied after each full sync.
+   */
   setGoneAddress(gone: LostAddress | null): void {
     if ((this.state.goneAddress ?? null) === gone) return
     this.#goneAddress = gone
@@ -314,7 +328,10 @@ export class ClusterFeed {
     return this.#watchers.size > 0 || performance.now() - this.#requestedAt < WATCHED_FOR_MS
   }
 
-  /** An unwatched cluster is polled slowly, so refresh it when a consumer appears. */
+  /**
+   * Records that the state is in use. A cluster that nobody was watching has been polled slowly, so it is
+   * refreshed now.
+   */
   #markWatched(): void {
     const wasWatched = this.#isWatched
     this.#requestedAt = performance.now()
@@ -323,8 +340,8 @@ export class ClusterFeed {
   }
 
   /**
-   * Polls immediately, such as after an action.
-   * @param serviceId a service whose tasks to poll more often
+   * Polls the services and nodes immediately, for example after an action has changed them.
+   * @param serviceId if set, the tasks of this service are polled more often for a while
    */
   refresh(serviceId?: string): void {
     if (serviceId !== undefined) this.#scheduler.touch(serviceId, Date.now())
@@ -379,7 +396,7 @@ export class ClusterFeed {
     this.#preview = null
   }
 
-  /** Syncs, watches for changes and starts over after every failure, until the connection closes. */
+  /** Reads the state and keeps it up to date until the connection closes. Starts over after every failure. */
   async #run(signal: AbortSignal): Promise<void> {
     let failures = 0
     let shortRounds = 0
@@ -423,9 +440,9 @@ export class ClusterFeed {
       this.#wasManager = false
       return false
     }
-    // Before the first sync, there is nothing to mark as stale.
+    // Report the restart only if a state was loaded earlier. The report warns that this state is now stale.
     if (this.state.synced) this.#publishProblem(restartingError(this.state.info?.nodeName))
-    // Keep callers waiting instead of rejecting them.
+    // Docker should be back soon, so callers of `synced` keep waiting instead of receiving this error.
     this.#isProblemCurrent = false
     return true
   }
@@ -442,7 +459,8 @@ export class ClusterFeed {
         this.state.info?.swarmId === swarmId ? this.#snapshot.exitsOf : this.#earlierExits(swarmId),
       preview: (snapshot) => {
         this.#preview = { ...snapshot.state, link: this.#link.state }
-        // Publish the preview only before the first sync. After a reconnect, the previous state is more complete.
+        // Publish the incomplete state only before the first sync. After a reconnect, keep showing the
+        // previous state, which is more complete.
         if (!this.state.synced) this.#publish({ ...snapshot, state: this.#preview }, true)
         else for (const listener of this.#listeners) listener()
       },
@@ -484,7 +502,10 @@ export class ClusterFeed {
     for (const listener of this.#eventListeners) listener(event)
   }
 
-  /** Clears the state if the node has left the swarm or is no longer a manager. Otherwise keeps the last state. */
+  /**
+   * Reports why the cluster cannot be read. The last state is kept, unless the connected node has left the
+   * swarm or is no longer a manager.
+   */
   #publishProblem(problem: AppError): void {
     const gone = problem.code === 'swarm.none' || problem.code === 'swarm.notManager'
     const { state } = this.#snapshot
@@ -492,7 +513,7 @@ export class ClusterFeed {
     const first = !this.#isProblemCurrent
     this.#isProblemCurrent = true
     if (isReported) {
-      // Wake the waiting callers, even though the problem is unchanged.
+      // The problem is unchanged, but callers that began waiting after a reconnect still need to receive it.
       if (first) for (const listener of this.#listeners) listener()
     } else if (gone) {
       const empty = { ...emptyClusterState(state.link), problem: problem.toData() }

@@ -29,14 +29,16 @@ export interface BackupContext {
   readonly action: BackupAction
   readonly tools: BackupTools
   readonly steps: StepTools
-  /** Reports the IDs of the containers that may be paused on a node. Called whenever that list changes. */
+  /**
+   * Receives the IDs of the containers that the backup may have paused on a node, whenever that list changes.
+   */
   readonly onPaused: (volume: string, on: NodeVolume, ids: readonly string[]) => void
   readonly compressorOf: (host: Host, signal: AbortSignal) => Promise<NodeCompressor | null>
 }
 
 type VolumeUse = VolumeItem['uses'][number]
 
-/** A task's container may keep running for a while after its service was scaled to 0. */
+/** How long to wait for a service's containers to exit after the service is scaled to 0. */
 const STOP_TIMEOUT_MS = 60_000
 const RESTART_TIMEOUT_MS = 15 * 60_000
 const POLL_INTERVAL_MS = 500
@@ -46,13 +48,13 @@ const POLL_INTERVAL_MS = 500
  */
 const MAX_READERS = 3
 
-/** A service that cannot be scaled to 0 is paused instead. */
+/** Whether the service can be scaled to 0 during a backup. If not, its containers are paused instead. */
 export const isStoppable = (service: Service): boolean =>
   service.mode.kind === 'replicated' && service.mode.replicas > 0 && !isIdleRunOnce(service)
 
 /**
- * If a service was stopped for the backup, it must restart on its original node. Otherwise this function
- * throws, even if the backup succeeded.
+ * Backs up the volume and restarts any services that were stopped for the backup. Throws if a service does
+ * not restart on its original node, even if the backup itself succeeded.
  */
 export async function backUpVolume(
   item: VolumeItem,
@@ -215,8 +217,8 @@ async function readOnNode(
       signal,
     )
   } finally {
-    // Closing the source stream unpauses the containers. Wait for that here, because the pipeline does not wait
-    // for it after a cancellation or write error.
+    // Closing the source stream unpauses the containers. Close it explicitly and wait, because after a
+    // cancellation or a write error, `add` can return before the stream has closed.
     await files.return(undefined)
   }
 }

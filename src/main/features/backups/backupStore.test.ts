@@ -1,4 +1,4 @@
-// Backups in a local folder: file layout, cleanup after interruptions, and retention.
+// Tests the backup store with a local folder: file layout, cleanup after interruptions, and retention.
 import { randomBytes } from 'node:crypto'
 import {
   existsSync,
@@ -180,7 +180,7 @@ test('reports a damaged backup', async () => {
   ).rejects.toMatchObject({ code: 'backup.notFound' })
 })
 
-test('stores a stream that is already compressed as it is', async () => {
+test('stores an already compressed stream unchanged', async () => {
   const zstd = zstdCompressSync('from the node')
   const backup = await backups.add('nas', volume, { zstd: toStream(zstd), bytes: () => 13 }, signal)
   expect(readFileSync(dataFile(backup))).toEqual(zstd)
@@ -218,7 +218,7 @@ test('fails if the destination stores less than it accepted', async () => {
   expect([files(), store.listCached()]).toEqual([[], []])
 })
 
-test('records a failed restore without its message, and redacts what earlier versions recorded', async () => {
+test('records a failed restore without its error message, and redacts messages that earlier versions recorded', async () => {
   const backup = await backups.add('nas', volume, toStream('data'), signal)
   const manifest = join(folder, backup.path)
   await backups.recordLoad(backup, { error: new AppError('link.lost', 'The connection was lost.') })
@@ -265,7 +265,7 @@ test('recognizes a backup without files, tables or keys', async () => {
   }
 })
 
-test('a test that finds nothing marks the backup as empty', async () => {
+test('marks a backup as empty if a test restore finds no data', async () => {
   const backup = await backups.add('nas', { ...volume, kind: 'mysql' }, toStream('system tables'), signal)
   await backups.recordLoad(backup, { holds: '1 database, 10 tables' })
   expect(store.listCached()[0]?.empty).toBeUndefined()
@@ -273,7 +273,7 @@ test('a test that finds nothing marks the backup as empty', async () => {
   expect(store.listCached()[0]?.empty).toBe(true)
 })
 
-test('two swarms with the same name write concurrently and cannot prune or access the backups of the other', async () => {
+test('lets two swarms with the same name write concurrently, but not prune or access each other’s backups', async () => {
   const access = {
     id: 't',
     role: 'operator',
@@ -418,7 +418,7 @@ test('does not mistake a backup for a leftover if its manifest arrives during an
   expect(existsSync(dataFile(other))).toBe(true)
 })
 
-test('keeps the upload of another process if the clock is ahead of the destination', async () => {
+test('keeps another process’s upload if the local clock is ahead of the destination’s clock', async () => {
   const backup = await backups.add('nas', volume, toStream('1'), signal)
   const upload = join(folder, backup.path, '../2026-12-23T040000Z-other.tar.zst.part')
   writeFileSync(upload, 'half')
@@ -439,7 +439,7 @@ test('keeps data that was moved to a subfolder, or whose manifest was renamed', 
   expect([moved, dataFile(backup)].map((file) => existsSync(file))).toEqual([true, true])
 })
 
-test('keeps the history after a clock that was ahead is corrected', async () => {
+test('keeps the backup history after the clock is set back to the correct time', async () => {
   const keep = { copies: 2, days: 0 }
   const deleted: StoredBackup[] = []
   for (const day of ['2099-01-01', '2099-01-02', '2026-12-23', '2026-12-24', '2026-12-25']) {

@@ -27,51 +27,53 @@ interface DestinationsDeps {
   readonly homeDir: string
   readonly fetch: typeof fetch
   /**
-   * The demo uses this passphrase instead of a stored passphrase. Otherwise it could get the passphrase of a
-   * real destination with the same name.
+   * If set, this passphrase is used for every destination. The demo sets it so that a demo destination never
+   * reads the stored passphrase of a real destination with the same name.
    */
   readonly fixedPassphrase?: string | undefined
 }
 
 /**
- * This file marks a backup folder. Without it, the folder could be just the empty mount point of an
- * unmounted disk.
+ * Swarmdeck writes this file to each backup folder. If the file is missing, the folder may be the empty mount
+ * point of an unmounted disk, so the destination is treated as unavailable.
  */
 export const MARKER_FILE = '.swarmdeck'
 const MARKER_TEXT = 'Backups by Swarmdeck. Without this file, their disk counts as not mounted.\n'
 
 export class Destinations {
   readonly #deps: DestinationsDeps
-  /** SSH connections, which stay open between backups. */
+  /** SSH connections by destination name. They stay open between backups. */
   readonly #hosts = new Map<string, Host>()
 
   constructor(deps: DestinationsDeps) {
     this.#deps = deps
   }
 
-  /** Errors: `engine.notFound`. */
+  /** Throws `engine.notFound` if no destination has this name. */
   find(name: string): StoredDestination {
     const found = this.#deps.destinationStore.list().find((each) => each.name === name)
     if (found !== undefined) return found
     throw new AppError('engine.notFound', `There is no backup destination named ${name}.`)
   }
 
-  /** Errors: `backup.destinationRefused` if the destination is unavailable, `ssh.*`. */
+  /** Throws `backup.destinationRefused` if the destination is unavailable. SSH errors are passed on. */
   async open(name: string, signal: AbortSignal): Promise<BackupStorage> {
     const { place: location } = this.find(name)
-    const place = this.#createStorage(location, this.#loadSecrets(name, location), name)
-    if (location.kind === 's3') return place
+    const storage = this.#createStorage(location, this.#loadSecrets(name, location), name)
+    if (location.kind === 's3') return storage
     try {
-      await buffer(place.read(MARKER_FILE, signal))
+      await buffer(storage.read(MARKER_FILE, signal))
     } catch (error) {
       if (!(error instanceof AppError) || error.code !== 'backup.notFound') throw error
       throw new AppError(
         'backup.destinationRefused',
         `${location.path} is empty or is not the folder that was set up for ${name}. Its disk may not be mounted.`,
-        { hint: 'Mount the disk. If the folder is right, open the destination and save it again.' },
+        {
+          hint: 'Mount the disk. If the disk is mounted and the folder is correct, edit the destination and save it again.',
+        },
       )
     }
-    return place
+    return storage
   }
 
   /** Returns the passphrase for the destination's backups, or null if none is stored. */
@@ -80,9 +82,10 @@ export class Destinations {
   }
 
   /**
-   * Tests the destination and saves it. The test writes, reads and removes a small file. Secrets that the
-   * draft omits keep their stored values.
-   * Errors: `input.invalid` with the invalid field, `object.name`, `ssh.*`.
+   * Tests the destination and saves it. The test writes, reads and removes a small file. If `draft` omits a
+   * secret, the stored value is kept.
+   * Throws `input.invalid` if a field is invalid or the test fails, and `object.name` if the name is taken.
+   * SSH errors are passed on.
    */
   async save(draft: DestinationDraft, isNew: boolean, signal: AbortSignal): Promise<BackupDestination> {
     const { destinationStore: store, secrets } = this.#deps
@@ -115,7 +118,7 @@ export class Destinations {
     return saved
   }
 
-  /** Records the destination's current problem, or that it has none. */
+  /** Saves the destination's current error. Pass null to clear it. */
   recordProblem(name: string, error: AppError | null): void {
     const { destinationStore: store } = this.#deps
     const known = store.list().find((each) => each.name === name)
@@ -143,7 +146,10 @@ export class Destinations {
     await host?.close()
   }
 
-  /** Stored secrets are reused only for the same account at the same address. */
+  /**
+   * Separates the credentials from the rest of the draft. If the draft omits a secret, the stored secret is
+   * reused, but only if the account and address are unchanged.
+   */
   #extractSecrets(
     { name, place, secretKey }: DestinationDraft,
     previous: BackupDestination | null,
@@ -225,23 +231,23 @@ export class Destinations {
     const name = randomUUID()
     const path = `swarmdeck-test/${name}`
     try {
-      const place = this.#createStorage(location, credentials, name, true)
+      const storage = this.#createStorage(location, credentials, name, true)
       // List first, because some servers create a missing bucket on the first write.
-      await place.list('swarmdeck-test', signal)
-      if (requireBackups && !(await place.list('', signal)).some((file) => file.path.endsWith('.age')))
+      await storage.list('swarmdeck-test', signal)
+      if (requireBackups && !(await storage.list('', signal)).some((file) => file.path.endsWith('.age')))
         throw new AppError('backup.notFound', 'This location has no encrypted backups.', {
           hint: 'Enter the same location, including the folder, that the backups were saved to.',
         })
-      await place.write(path, toStream(name), signal)
-      const files = await place.list('swarmdeck-test', signal)
-      const read = await buffer(place.read(path, signal))
-      await place.remove([path], signal)
+      await storage.write(path, toStream(name), signal)
+      const files = await storage.list('swarmdeck-test', signal)
+      const read = await buffer(storage.read(path, signal))
+      await storage.remove([path], signal)
       if (read.toString() !== name || !files.some((file) => file.path === path))
         throw new AppError(
           'backup.destinationRefused',
           'A test file was written to the destination, but could not be read back correctly.',
         )
-      if (newPassphrase !== null && !(await canDecryptExistingBackups(place, newPassphrase, signal)))
+      if (newPassphrase !== null && !(await canDecryptExistingBackups(storage, newPassphrase, signal)))
         throw new AppError(
           'input.invalid',
           'This passphrase does not decrypt the existing backups at this destination.',
@@ -250,7 +256,7 @@ export class Destinations {
             hint: 'Enter the passphrase of the existing backups. To use a new passphrase, choose another folder.',
           },
         )
-      if (location.kind !== 's3') await place.write(MARKER_FILE, toStream(MARKER_TEXT), signal)
+      if (location.kind !== 's3') await storage.write(MARKER_FILE, toStream(MARKER_TEXT), signal)
     } catch (error) {
       if (!(error instanceof AppError) || !/^backup\.|^host\.commandFailed$/.test(error.code)) throw error
       const field = error.field ?? (location.kind === 's3' ? 'place.bucket' : 'place.path')

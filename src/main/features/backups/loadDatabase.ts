@@ -50,7 +50,7 @@ const POLL_INTERVAL_MS = 500
 /** A large database can take a long time to flush its data on shutdown. */
 const STOP_TIMEOUT_SECONDS = 300
 const REMOVE_TIMEOUT_MS = 60_000
-/** Parallel index builds need more than Docker's 64 MiB. */
+/** The size of /dev/shm. Parallel index builds need more than Docker's default of 64 MiB. */
 const SHARED_MEMORY_BYTES = 256 * 2 ** 20
 
 const FAILURE_HINT = `Try another backup. If dumps of this service never load, ${COPY_FILES_HINT}.`
@@ -81,7 +81,7 @@ export async function loadDatabase(
     Env: [...tools.env, ...Env, ...(superuser === null ? [] : [`POSTGRES_USER=${superuser}`])],
     ...command,
     ...(user === null ? {} : { User: user }),
-    // With a TTY, Docker returns the log as plain text.
+    // Request a TTY so that Docker returns the log as plain text instead of a multiplexed stream.
     Tty: true,
     Labels: scratchLabels(),
     Healthcheck: { Test: ['NONE'] },
@@ -142,14 +142,17 @@ export async function loadDatabase(
   }
 }
 
-/** Selects the service's variables and arguments that the temporary server needs to write compatible data files. */
+/**
+ * Selects the environment variables and arguments to copy from the database service to the temporary server.
+ * They make the temporary server write data files that the service can read.
+ */
 export function serverSettings({ kind, volume, env, args }: NewServer): {
   readonly Env: string[]
   readonly Cmd?: readonly string[]
   readonly WorkingDir?: string
 } {
   const { inheritedEnv, inheritsArgs, inheritedOptions, folderOption } = databaseTools[kind]
-  // Without a volume, the image's default data folder is fine.
+  // Copy the data folder option only when restoring into a volume. A test can use the image's default folder.
   const names =
     volume === null || folderOption === null ? inheritedOptions : [...inheritedOptions, folderOption]
   const pickOptions = (words: readonly string[]): string[] =>
@@ -171,11 +174,11 @@ export function serverSettings({ kind, volume, env, args }: NewServer): {
       return options.length === 0 ? [] : [`${name}=${options.join(' ')}`]
     }),
   ]
-  // Do not copy all arguments if any of them contains a path or a variable. Those paths and variables do not
-  // exist in the temporary container.
+  // If any argument contains a path or a variable, copy only the known options. The service's paths and
+  // variables do not exist in the temporary container.
   const Cmd = inheritsArgs && !args.some((each) => /[/$]/.test(each)) ? args : pickOptions(words)
-  // Use the Redis data folder as the working directory. The image's entrypoint makes the Redis user the owner
-  // of that directory only.
+  // Make the Redis data folder the working directory, so that Redis can write to it. The image's entrypoint
+  // gives the Redis user ownership of the working directory only.
   const folder = kind === 'redis' ? optionValue(Cmd, '--dir') : null
   return {
     Env,
@@ -232,8 +235,8 @@ async function waitUntilReady(
 
 /**
  * Reads the superuser's name from the first line of a PostgreSQL dump. Removes the CREATE ROLE statement for
- * that user, because the new server already has the user. All role statements come before the data in the
- * dump.
+ * that user, because the new server already has the user. Only the start of the dump is buffered, because all
+ * role statements come before the data.
  */
 export async function preparePostgresDump(
   dump: AsyncIterable<Uint8Array>,
@@ -243,7 +246,8 @@ export async function preparePostgresDump(
   while (!head.includes('\n\\connect ')) {
     const next = await chunks.next()
     if (next.done === true) break
-    // latin1 maps each byte to one character.
+    // Decode as latin1, which maps each byte to one character, so that the text converts back to the same
+    // bytes.
     head += Buffer.from(next.value).toString('latin1')
   }
   const name = /^-- Superuser: (.+)\n/.exec(head)?.[1] ?? 'postgres'

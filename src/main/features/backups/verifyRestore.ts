@@ -30,7 +30,7 @@ const REMOVE_TIMEOUT_MS = 20_000
 
 interface VolumeContent {
   readonly volume: string
-  /** The folder in the volume that holds the files. Empty for its root. */
+  /** The folder that holds the files, relative to the volume's root. Empty if they are in the root. */
   readonly folder: string
   readonly expected: readonly ExpectedFile[]
   readonly logins: RegistryAuthProvider
@@ -38,7 +38,10 @@ interface VolumeContent {
 
 const isNotFound = (error: unknown): boolean => error instanceof AppError && error.code === 'engine.notFound'
 
-/** The files must not change during the check. Errors: `operation.failed`, Docker API errors. */
+/**
+ * Checks that the volume contains the expected files. Nothing may write to them during the check.
+ * Throws `operation.failed` if a file is missing or has the wrong size. Docker API errors are passed on.
+ */
 export async function verifyVolume(
   engine: Engine,
   { volume, folder, expected, logins }: VolumeContent,
@@ -56,7 +59,8 @@ export async function verifyVolume(
         throw error
       })
       if (found !== null && (bytes === null || found.bytes === bytes)) continue
-      // Include the path only for the database's marker file. Other file names are user data.
+      // Name the file in the error only if it is a standard database file (`bytes` is null). Other file names
+      // are user data and may be private.
       throw bytes === null
         ? new AppError(
             'operation.failed',
@@ -71,12 +75,15 @@ export async function verifyVolume(
     }
   } finally {
     await removeContainer(engine, id, AbortSignal.timeout(REMOVE_TIMEOUT_MS)).catch(() => {
-      // The next backup or restore removes the leftover container.
+      // Ignore the error: the next backup or restore removes the leftover container.
     })
   }
 }
 
-/** Checks before a restore that the running Redis is configured to read the files that will be restored. */
+/**
+ * Before a Redis restore, checks that the running server is configured to read the files that will be
+ * restored.
+ */
 export async function verifyRunningServer(
   { backup, users }: RestorePlan,
   { state, tools, signal }: { state: ClusterState; tools: ActionTools; signal: AbortSignal },
@@ -111,7 +118,10 @@ export async function verifyRunningServer(
 
 type RestoredData = Pick<RestorePlan, 'backup' | 'node' | 'volume' | 'share' | 'users' | 'uses'>
 
-/** The last step of a restore that stops or moves services. */
+/**
+ * Checks that the services use the restored data. This is the last step of a restore that stops or moves
+ * services.
+ */
 export function verifyServicesStep(plan: RestoredData, tools: ActionTools): Step {
   return {
     title: 'Check that the services use the restored data',
@@ -139,7 +149,7 @@ export function verifyServicesStep(plan: RestoredData, tools: ActionTools): Step
 const shouldRun = ({ mode }: Service): boolean =>
   mode.kind === 'global' || (mode.kind === 'replicated' && mode.replicas > 0)
 
-/** Returns null if the user canceled the operation. */
+/** Waits until the service uses the restored data. Returns a result message, or null if the user canceled. */
 async function* verifyService(
   service: Service,
   plan: RestoredData,
@@ -149,7 +159,8 @@ async function* verifyService(
   const { node, share } = plan
   const hostnameOf = (id: string): string => steps.state().nodes.get(id)?.hostname ?? id
   const timeoutMs = START_TIMEOUT_MS + service.healthCheckMs
-  // Read from the manager, because the cluster state can still list the tasks from before the restore.
+  // Read the tasks from Docker, because the cached cluster state may still list tasks from before the
+  // restore.
   const filters = { service: [service.id], 'desired-state': ['running'] }
   const names = { service: () => undefined, nodeName: () => undefined }
   let reason = 'it has no running task'
@@ -160,7 +171,7 @@ async function* verifyService(
     if (tasks === undefined) return null
     const running = tasks.filter(({ state }) => state === 'running')
     const isSettled = running.length > 0 && running.length === tasks.length
-    // Containers of a service on the same node have the same mounts.
+    // Check one container per node, because a service's containers on the same node have the same mounts.
     const containers = new Map(running.map((task) => [task.nodeId ?? '', task.containerId ?? '']))
     if (share === null && isSettled && !containers.has(node.id))
       throw dataNotUsedError(service, `it runs on ${hostnameOf(running[0]?.nodeId ?? '')}`, plan)
@@ -174,7 +185,7 @@ async function* verifyService(
       } catch (error) {
         if (signal.aborted) return null
         if (!(error instanceof AppError) || error.code === 'operation.failed') throw error
-        // A server that has just started may not respond yet.
+        // Retry after temporary errors, because a database server that has just started may not respond yet.
         if (!isTransientError(error) && !isNotFound(error) && error.code !== 'host.commandFailed') throw error
         reason = `its container on ${hostnameOf(nodeId)} could not be inspected`
       }
@@ -202,7 +213,8 @@ async function verifyContainer(
     const problem = findMountProblem(Mounts, use)
     if (problem !== null) throw dataNotUsedError(service, problem, plan)
     if (plan.share === null) continue
-    // A node can have a different volume with the same name.
+    // Check that the volume points to the restored network share. On this node, the same name could belong to
+    // a different volume.
     const found = await inspectVolume(engine, use.volume, signal)
     const relation =
       found && compareLocations(plan.share.volume, { driver: found.Driver, options: found.Options })
@@ -214,7 +226,10 @@ async function verifyContainer(
     await checkDataFiles(engine, { container, kind, name }, signal)
 }
 
-/** Explains why a container with these mounts does not read `folder` from `volume`. Null if the mounts are correct. */
+/**
+ * Checks that a container with these mounts reads `folder` from `volume`. Returns a description of the
+ * problem, or null if the mounts are correct.
+ */
 export function findMountProblem(
   mounts: readonly ContainerMount[],
   { volume, folder }: Pick<VolumeUse, 'volume' | 'folder'>,

@@ -1,5 +1,6 @@
-// Joins the connected node to a swarm. Docker may keep trying after it responds, so the join is monitored. A
-// failed attempt is rolled back, so that the node is never left partially joined.
+// Joins the connected node to a swarm. Docker may respond to the request while it is still trying to join, so
+// Swarmdeck polls for the result. A failed attempt is rolled back, so that the node is not left partially
+// joined.
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -22,7 +23,10 @@ const JOIN_TIMEOUT_MS = 60_000
 const POLL_INTERVAL_MS = 1000
 const ROLLBACK_TIMEOUT_MS = 15_000
 
-/** Throws `swarm.already`, `swarm.tokenRefused` or `docker.unreachable`, and leaves the node unchanged. */
+/**
+ * If the join is rejected, the node is left unchanged and this function throws `swarm.already`,
+ * `swarm.tokenRefused` or `docker.unreachable`.
+ */
 export async function runJoin(
   engine: Engine,
   action: JoinAction,

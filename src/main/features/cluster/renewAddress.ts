@@ -1,4 +1,5 @@
-// Updates a manager's address in the Raft state. After a restore on another server, Raft still has the old address.
+// Updates a manager's address in the Raft state. This is needed after a manager is restored on another
+// server, because the Raft state still contains the old server's address.
 import { AppError } from '../../../shared/errors.ts'
 import type { StepTools, AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
@@ -30,7 +31,10 @@ import {
 import { type RenewContext, readRenewContext, type RenewAction } from './renewAddressContext.ts'
 import { pollAttempts } from '../../core/jobs/waitUntil.ts'
 
-/** Changes nothing until the steps run. Throws the errors of `readRenewContext`. */
+/**
+ * Validates the action and returns its steps without running them. Errors from `readRenewContext` are passed
+ * on.
+ */
 export async function renewAddress(
   engine: Engine,
   action: RenewAction,
@@ -50,7 +54,7 @@ export async function renewAddress(
   }
 }
 
-/** Throws the same errors as the action. */
+/** Throws the same errors as `renewAddress`. */
 export async function renewPreview(
   engine: Engine,
   getState: () => Promise<ClusterState>,
@@ -77,7 +81,7 @@ export async function renewPreview(
             consequence(
               'warn',
               `${helper.hostname} temporarily becomes a manager.`,
-              'With two managers, quorum requires both. Do not restart either until this finishes.',
+              'With only two managers, the swarm needs both to be online. Do not restart either node until the update finishes.',
             ),
             consequence(
               'hold',
@@ -110,7 +114,9 @@ export async function renewPreview(
   }
 }
 
-/** The equivalent manual commands, grouped by node. */
+/**
+ * Returns the shell commands that would make the same change manually, grouped by the node to run them on.
+ */
 export function commandsOf({ old, helper, isTemporary }: RenewContext): string[] {
   const renewing = [`docker node demote ${old.name}`, `docker node promote ${old.name}`]
   if (!isTemporary) return [`# on ${helper.hostname}`, ...renewing]
@@ -132,10 +138,16 @@ export function commandsOf({ old, helper, isTemporary }: RenewContext): string[]
 // manager, a worker is promoted temporarily, and an iptables rule on that worker redirects the old address to the
 // new address.
 
-/** Docker may reject a role change while it is still committing the previous one. */
+/**
+ * How long to retry a role change. Docker may reject it while the previous role change is still being
+ * committed.
+ */
 const ROLE_RETRY_MS = 45_000
 const POLL_INTERVAL_MS = 1000
-/** A new manager must first fetch its certificate and the entire Raft state. */
+/**
+ * How long to wait for a role change. A new manager must first fetch its certificate and the entire Raft
+ * state.
+ */
 const ROLE_TIMEOUT_MS = 120_000
 
 function renewSteps(
@@ -268,7 +280,10 @@ function renewSteps(
   }
 }
 
-/** Requests a role and waits for it. Retries while the previous change is still being committed. */
+/**
+ * Promotes or demotes the node and waits until the change takes effect. Retries if Docker is still committing
+ * the previous role change.
+ */
 async function* changeRole(
   tools: StepTools,
   node: { readonly id: string; readonly hostname: string },
@@ -279,7 +294,8 @@ async function* changeRole(
   const schedule = { intervalMs: POLL_INTERVAL_MS, signal, attemptAfterAbort: true }
   for await (const attempt of pollAttempts(schedule)) {
     try {
-      // Force the role change: earlier steps ensured that another manager exists, and Docker has its own quorum check.
+      // Forcing the role change is safe. Earlier steps ensured that another manager exists, and Docker still
+      // runs its own quorum check.
       const requested = yield* changeRoleWithRetry(tools, node, role, true, signal)
       if (requested === null) return { state: 'stopped' }
       break

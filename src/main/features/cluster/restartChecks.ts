@@ -15,13 +15,13 @@ import { pause } from '../../../shared/util/pause.ts'
 const rootRecord = z.object({ DockerRootDir: text })
 const POLL_INTERVAL_MS = 1000
 
-/** For example, `/var/lib/docker`. */
+/** Returns Docker's data directory, such as `/var/lib/docker`. */
 export async function dockerRootDir(engine: Engine, signal: AbortSignal): Promise<string> {
   const raw = await requestJson(engine, { path: '/info', about: 'Docker' }, signal)
   return parseRecord(rootRecord, raw, 'the system info').DockerRootDir || '/var/lib/docker'
 }
 
-/** Allows time to reconnect, because the connection drops if Docker has just restarted. */
+/** How long to retry the inspection. If Docker has just restarted, Swarmdeck needs time to reconnect. */
 const INSPECT_RETRY_MS = 20_000
 
 export async function* inspectWithRetry(
@@ -45,8 +45,10 @@ interface WaitOptions {
 }
 
 /**
- * Waits until Docker responds and `isReady` accepts its swarm state. Unlocks the node if needed.
- * Throws `swarm.locked` if there is no key, `swarm.unlockKeyWrong`, or `timeout` with Docker's error message.
+ * Waits until Docker responds and `isReady` returns true for the node's swarm state. Unlocks the node if
+ * needed.
+ * Throws `swarm.locked` if the node is locked and no key was given, and `swarm.unlockKeyWrong` if the key is
+ * wrong. Throws `timeout`, with Docker's error message, if the node is not ready in time.
  */
 export async function* waitForMembership(
   isReady: (membership: SwarmMembership) => boolean,
@@ -94,7 +96,10 @@ export async function* waitForMembership(
 export const isActiveManager = ({ state, manager, error }: SwarmMembership): boolean =>
   state === 'active' && manager && error === ''
 
-/** Right after starting, a manager may briefly report that it is a worker. */
+/**
+ * A node counts as demoted only after it has reported the worker role for this long. Right after starting, a
+ * manager may briefly report that it is a worker.
+ */
 const ROLE_SETTLE_MS = 10_000
 
 /**
@@ -110,7 +115,9 @@ export function createRejoinCheck(): (membership: SwarmMembership) => boolean {
   }
 }
 
-/** Turns an error caused by the user stopping the step into a `stopped` outcome. */
+/**
+ * Runs a step. If it throws after the user has stopped the operation, returns `stopped` instead of the error.
+ */
 export async function* stopOnAbort(
   signal: AbortSignal,
   step: AsyncGenerator<StepProgress, Outcome>,

@@ -21,10 +21,13 @@ export type UnlockAction = ActionOf<'swarm.unlock'>
 const POLL_INTERVAL_MS = 300
 const POLL_TIMEOUT_MS = 3000
 const LEADER_TIMEOUT_MS = 30_000
-/** Docker itself times out after 20 s. */
+/** This is only a fallback, because Docker itself ends an unlock request after 20 seconds. */
 const UNLOCK_TIMEOUT_MS = 60_000
 
-/** Throws `swarm.unlockKeyWrong`, `engine.conflict` if the node is not locked, or `input.invalid` without a key. */
+/**
+ * Throws `swarm.unlockKeyWrong` if the key is wrong, `engine.conflict` if the node is not locked, and
+ * `input.invalid` if no key was given or saved.
+ */
 export async function runUnlock(
   engine: Engine,
   action: UnlockAction,
@@ -71,7 +74,10 @@ async function readMembershipWithRetry(engine: Engine, signal: AbortSignal): Pro
 /** Timeout for Docker to finish processing the previous unlock attempt. */
 const BUSY_TIMEOUT_MS = 20_000
 const RETRY_DELAY_MS = 1000
-/** Docker 20.10 aborts an unlock request, even with the correct key, if it arrives right after a wrong key. */
+/**
+ * How long to wait after a wrong key. Docker 20.10 aborts an unlock request that arrives right after a wrong
+ * key, even if the new key is correct.
+ */
 const WRONG_KEY_DELAY_MS = 5000
 
 /** Tracks Docker's response, which may arrive long after the key was accepted. */
@@ -80,7 +86,9 @@ interface UnlockAttempt {
   error: AppError | null
 }
 
-/** Tries each key in order, because a manager that was down during a rotation still needs an older one. */
+/**
+ * Tries each key in order, because a manager that was down during a key rotation still needs an older key.
+ */
 async function tryKeys(
   engine: Engine,
   [key, next, ...others]: readonly [string, ...string[]],
@@ -118,7 +126,10 @@ export async function sendKey(
   }
 }
 
-/** True if Docker's swarm component was stopping or starting. Only these errors are retried. */
+/**
+ * True if the connection dropped, or if Docker's swarm component was stopping or starting. An unlock request
+ * is retried only after these errors.
+ */
 const isBusy = (error: unknown): boolean =>
   error instanceof AppError &&
   (error.code === 'link.lost' || /swarm component could not be started/i.test(getDockerMessage(error.cause)))
@@ -244,7 +255,8 @@ async function* waitForLeader(
       return
     } catch (error) {
       if (signal.aborted) break
-      // Until Docker responds, it may not have checked the key yet.
+      // A locked node proves that the key was wrong only after Docker has responded to the unlock request.
+      // Before that, Docker may not have checked the key.
       if (attempt.isSettled && error instanceof AppError && error.code === 'swarm.locked') {
         throw (
           attempt.error ??

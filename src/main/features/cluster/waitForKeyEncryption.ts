@@ -1,4 +1,5 @@
-// With autolock, the node key is briefly unencrypted while a new cluster starts. Swarm then encrypts it again.
+// Waits until a manager's TLS key is encrypted on disk again. With autolock enabled, the key is briefly
+// unencrypted while a new cluster starts.
 import type { Shell } from '../../core/hosts/host.ts'
 import { inspectRaftNode } from './raftState/inspectNode.ts'
 import type { StepProgress } from '../../core/actions/steps.ts'
@@ -7,7 +8,10 @@ import { pollAttempts } from '../../core/jobs/waitUntil.ts'
 const TIMEOUT_MS = 20_000
 const POLL_INTERVAL_MS = 1000
 
-/** Reports a warning on timeout. Throws only connection errors. */
+/**
+ * If the key is still unencrypted after the timeout, yields a warning instead of throwing. Connection errors
+ * are passed on.
+ */
 export async function* waitForKeyEncryption(
   shell: (signal: AbortSignal) => Promise<Shell>,
   rootDir: string,

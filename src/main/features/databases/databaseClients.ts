@@ -14,14 +14,17 @@ import type { StoppedService } from '../storage/index.ts'
 import { tasksOf, type FoundDatabase } from './findDatabase.ts'
 import { pollAttempts } from '../../core/jobs/waitUntil.ts'
 
-/** Every service that shares a network with the database. */
+/** Returns the database's possible clients, which are all services that share a network with it. */
 export const clientsOf = (
   database: FoundDatabase['service'],
   { services }: Pick<ClusterState, 'services'>,
 ): Service[] =>
   [...services.values()].filter((each) => each.id !== database.id && sharesNetwork(each, database))
 
-/** Queries Docker, because the cluster state may not yet include a client that was just started or attached. */
+/**
+ * Like `clientsOf`, but queries Docker. The cached cluster state may be missing a service that was just
+ * started or attached to the network.
+ */
 export async function readClients(
   engine: Engine,
   database: FoundDatabase['service'],
@@ -46,7 +49,7 @@ export function clientsToStop(
       'engine.conflict',
       `${name} publishes a port, so Swarmdeck cannot stop all its clients.`,
       {
-        hint: `${warning} Remove the port until the upgrade has finished.`,
+        hint: `${warning} Remove the published port, and add it again after the upgrade.`,
       },
     )
   const unstoppableClients = clients.filter(({ mode, running }) => mode.kind !== 'replicated' && running > 0)

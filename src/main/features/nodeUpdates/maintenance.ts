@@ -1,5 +1,5 @@
-// Takes a node out of service for maintenance and puts it back afterward. Services with local data are
-// pinned to the node, so that Swarm does not move them.
+// Takes a node out of service for maintenance and puts it back afterward. Services with local data get a
+// temporary placement constraint, so that Swarm does not move them away from their data.
 import { AppError } from '../../../shared/errors.ts'
 import type { Availability } from '../../../shared/model/node.ts'
 import { isJob } from '../../../shared/model/service.ts'
@@ -36,11 +36,11 @@ const SERVICES_TIMEOUT_MS = 15 * 60_000
 
 export interface Workload extends DrainContext {
   readonly moves: readonly ServiceMove[]
-  /** The number of running tasks that each affected service must regain, by service ID. */
+  /** How many tasks each affected service must be running after the maintenance, by service ID. */
   readonly expected: ReadonlyMap<string, number>
 }
 
-/** Throws if the node cannot be drained safely. */
+/** Finds the services that draining the node would affect. Throws if the node cannot be drained safely. */
 export function readWorkload(context: NodeContext): Work<Workload> {
   const { node, action, tools } = context
   return request(context, async (engine, signal) => {
@@ -58,12 +58,14 @@ export function readWorkload(context: NodeContext): Work<Workload> {
       ({ serviceId }) => serviceId,
     )
     const countRunning = (id: string) => running.get(id)?.length ?? 0
-    // A service that was already crashing would fail the run for an unrelated reason.
+    // Do not wait for services that are already crashing. They would fail the node update for an unrelated
+    // reason.
     const stableIds = ids.filter((id) => state.services.get(id)?.health !== 'crashLooping')
     const expected = new Map(stableIds.map((id) => [id, countRunning(id)]))
     if (isUnfinished(node) && node.availability === 'drain') {
-      // An earlier update attempt already drained the node, so it has no tasks. Treat a service as affected if it
-      // can start on the node again.
+      // An earlier update attempt already drained the node, so its tasks no longer show which services it
+      // ran. Instead, expect one more task from each global or pending service that is allowed to run on the
+      // node.
       const waiting = new Set(
         drain.tasks.filter(({ phase }) => phase === 'pending').map(({ serviceId }) => serviceId),
       )
@@ -82,7 +84,10 @@ export function readWorkload(context: NodeContext): Work<Workload> {
   })
 }
 
-/** Sets the availability together with the label that records the previous availability. */
+/**
+ * Sets the node's availability. The same update saves the original availability in a node label, so that it
+ * can be restored even after an interruption.
+ */
 export async function* setAvailability(context: NodeContext, to: Availability, from: Availability): Work {
   const { node } = context
   const previous = getPreviousAvailability(node)
@@ -101,7 +106,7 @@ export async function* setAvailability(context: NodeContext, to: Availability, f
   )
 }
 
-/** Restores the previous availability and removes the label. */
+/** Restores the node's original availability and removes the label in which it was saved. */
 export async function* endMaintenance(context: NodeContext): Work {
   const { node } = context
   yield* request(context, (engine, signal) =>
@@ -118,20 +123,26 @@ export async function* endMaintenance(context: NodeContext): Work {
   )
 }
 
-/** Returns early if the user stops the run. */
+/**
+ * Drains the node and waits for its tasks to start on other nodes. Returns early if the user stops the
+ * update.
+ */
 export async function* emptyNode(context: NodeContext, { moves, tasks, nodes, expected }: Workload): Work {
   const { node, tools, cluster, stopSignal } = context
   const journal = tools.replicaJournal.pins
   if (journal === undefined) throw new AppError('internal', 'Services cannot be pinned without a journal.')
   for (const { service } of moves.filter(hasLocalData)) {
-    yield logProgress(`${service.name} waits for ${node.hostname}, where its data is`)
+    yield logProgress(
+      `${service.name} will not move to another node, because its data is on ${node.hostname}`,
+    )
     yield* request(context, (engine, signal) =>
       pinService(engine, service.id, findTaskNodes(tasks, service.id), { nodes, journal }, signal),
     )
   }
   if (stopSignal.aborted) return
-  // Scale up first, because earlier drains can leave all replicas of a service on this node. Skip services
-  // with only one replica, because running a second task may be unsafe for them.
+  // Start extra replicas before the drain to avoid downtime, because earlier drains may have moved all
+  // replicas of a service to this node. Skip services with only one replica, because running a second task
+  // may be unsafe for them.
   const { follow } = yield* request(context, (engine, signal) =>
     drainNode(
       engine,
@@ -167,8 +178,8 @@ export async function* restoreNode(context: NodeContext, { expected, moves }: Wo
   const { pins } = tools.replicaJournal
   const previous = getPreviousAvailability(node)
   const { availability } = yield* request(context, (engine, each) => getNode(engine, node.id, each))
-  // If the node was paused before, keep it active until its services have started. A paused node would accept
-  // no tasks.
+  // If the node was paused before the update, activate it until its services have started, then pause it
+  // again. Swarm does not start tasks on a paused node.
   const isTemporary = previous === 'pause' && expected.size + moves.length > 0
   yield* isTemporary ? setAvailability(context, 'active', availability) : endMaintenance(context)
   if (previous !== 'drain') {

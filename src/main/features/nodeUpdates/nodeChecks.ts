@@ -17,7 +17,10 @@ import { assertNoOtherUpdate, findNode, findQuorumProblem } from './updatePlan.t
 const SETTLE_TIMEOUT_MS = 3 * 60_000
 const REJOIN_TIMEOUT_MS = 10 * 60_000
 
-/** Waits instead of failing at once, because every node is briefly `unknown` after a leader election. */
+/**
+ * Waits until the node can restart without the swarm losing quorum. A single check is not enough, because
+ * every node is briefly `unknown` after a leader election.
+ */
 export const waitForQuorum = ({ node, action, cluster }: NodeContext, signal: AbortSignal): Work =>
   poll('the other managers', SETTLE_TIMEOUT_MS, signal, async (each) => {
     const all = await listNodes(await cluster.engine(each), each)
@@ -48,7 +51,9 @@ export async function* rejoin({ node, tools, cluster, signal }: NodeContext, key
   })
 }
 
-/** Unlocking a manager can break its overlay networks until Docker restarts. */
+/**
+ * Repairs the node's overlay networks if needed. Unlocking a manager can break them until Docker restarts.
+ */
 export async function* repairOverlays(context: NodeContext): Work {
   const { node, tools, cluster, signal } = context
   if (isSimulated(node)) return

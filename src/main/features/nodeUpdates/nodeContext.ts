@@ -1,4 +1,4 @@
-// The state that the phases of a node's update share.
+// The state that is shared by all phases of a node update.
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
@@ -12,11 +12,17 @@ export interface RunState {
   readonly updated: string[]
   /** The number of nodes that this run cannot update, such as nodes without apt or dnf. */
   excluded: number
-  /** Work that was left out, for the result. */
+  /** Messages about skipped work, such as a pending reboot. They are shown in the final result. */
   readonly notes: string[]
-  /** Describes the node that is out of service, for errors and the crash journal. */
+  /**
+   * A sentence that describes the state of the node being updated, or null if no node is out of service. It
+   * is shown if the update fails or Swarmdeck crashes.
+   */
   nodeState: string | null
-  /** The network routes that were broken before the first node changed. */
+  /**
+   * The node-to-node connections that already failed the network test before any node was updated. Null until
+   * that test has run.
+   */
   brokenRoutes: ReadonlySet<string> | null
 }
 

@@ -9,20 +9,24 @@ export type Work<Result = void> = AsyncGenerator<StepProgress, Result>
 
 const POLL_INTERVAL_MS = 1000
 const ATTEMPT_TIMEOUT_MS = 60_000
-/** Servers block a client after repeated login failures. */
+/** The delay after a failed SSH login. It is long because servers block clients that fail repeatedly. */
 const LOGIN_RETRY_DELAY_MS = 60_000
 
 export const withTimeout = (signal: AbortSignal, timeoutMs: number): AbortSignal =>
   AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)])
 
-/** A server that is shutting down or starting may accept a login, but refuse to run commands. */
+/**
+ * Whether a reboot could explain the error. For example, a server that is shutting down or starting may
+ * accept an SSH login but refuse to run commands.
+ */
 const isRestartError = (error: unknown): boolean =>
   isTransientError(error) ||
   (error instanceof AppError && /^(?:nodeLink\.|host\.noShell|cancelled)/.test(error.code))
 
 /**
- * Reports progress until a condition holds, and tolerates lost connections. Errors: `timeout`, or the abort reason.
- * @param check returns the current status, or null if the wait is over
+ * Calls `check` every second and yields its status as progress. Polling continues if the connection is lost.
+ * Throws `timeout` after `timeoutMs`, or the signal's reason if it aborts.
+ * @param check returns a status message to keep waiting, or null to finish
  */
 export async function* poll(
   subject: string,

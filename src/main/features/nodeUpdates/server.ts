@@ -13,11 +13,12 @@ import { poll, withTimeout, type Work } from './poll.ts'
 
 export interface Server {
   /**
-   * Returns null if the node is not supported.
-   * @param mode `user` needs no root access. `refresh` downloads the package lists first.
+   * Lists the pending updates. Returns null if Swarmdeck cannot update this node.
+   * @param mode `user` checks without root access, and `root` checks as root. `refresh` is like `root`, but
+   * downloads the package lists first.
    */
   inspect(mode: 'user' | 'root' | 'refresh', signal: AbortSignal): Promise<PendingUpdates | null>
-  /** Waits for an installation that an interrupted run started. */
+  /** If an interrupted update left a package installation running on the node, waits for it to finish. */
   waitUntilIdle(signal: AbortSignal): Work
   /**
    * Downloads the updates without installing them. Fails if the package manager stays locked or needs a
@@ -26,7 +27,7 @@ export interface Server {
   download(pending: PendingUpdates, held: readonly string[], signal: AbortSignal): Work
   /** The installation continues on the node if the signal aborts or the connection drops. */
   install(pending: PendingUpdates, held: readonly string[], signal: AbortSignal): Work
-  /** Returns once the node has a new boot ID. */
+  /** Reboots the node and waits until it is back, which is detected by a new boot ID. */
   reboot(signal: AbortSignal): Work
 }
 
@@ -38,30 +39,40 @@ const REFRESH_TIMEOUT_MS = 10 * 60_000
 const INSTALL_TIMEOUT_MS = 120 * 60_000
 const REBOOT_TIMEOUT_MS = 20 * 60_000
 /**
- * A running job holds the lock, and a finished job has an exit code. If neither is true for this many polls,
- * the job is assumed to have been killed.
+ * An installation holds a lock file while it runs, and writes its exit code when it finishes. If this many
+ * consecutive polls find neither the lock nor an exit code, the installation is assumed to have been killed.
  */
 const MAX_IDLE_POLLS = 30
 const MAX_FAILED_POLLS = 60
 
 const printLockState = `if [ ! -e ${LOCK_PATH} ] || flock -n ${LOCK_PATH} true; then echo idle; else echo busy; fi`
 /**
- * `flock -o` prevents daemons that a package starts from inheriting the lock.
- * The proxy variables come from a file, because a systemd unit does not inherit the login's environment.
+ * Runs the installation while holding the lock. With `flock -o`, daemons started by a package do not inherit
+ * the lock. The proxy variables are loaded from a file, because a systemd unit does not inherit the
+ * environment of the SSH session.
  */
 const jobScript = `cd "$1" || exit; . ./proxy; rm proxy; flock -o ${LOCK_PATH} sh install >log 2>&1; echo $? >exit`
 
-/** RPM packages do not enable Docker, so a daemon that was started manually stays down after a reboot. */
+/**
+ * Starts Docker after a reboot if its systemd unit is disabled. Docker's RPM packages do not enable the unit,
+ * so the daemon would otherwise stay down.
+ */
 const startDockerScript = `if [ -d /run/systemd/system ] && [ "$(systemctl is-enabled docker.service 2>/dev/null)" = disabled ]
 then systemctl start --no-block docker.service; fi`
 
-/** Excludes password errors, because retries could lock the account. */
+/**
+ * Whether a failed command can be retried. Sudo password errors cannot, because retries could lock the
+ * account.
+ */
 const isCommandError = (error: unknown): boolean =>
   error instanceof AppError &&
   (error.code === 'host.commandFailed' ||
     (error.code === 'host.rootNeeded' && error.details?.['sudo'] === undefined))
 
-/** Repository URLs can contain credentials in the user name, the path or the query. */
+/**
+ * Reduces each URL to its scheme and host. Package repository URLs can contain credentials in the user name,
+ * the path or the query.
+ */
 const redactUrls = (text: string): string => text.replaceAll(/:\/\/(?:[^\s/]*@)?([^\s/]+)\S*/g, '://$1')
 
 export function createSshServer(
@@ -89,7 +100,8 @@ export function createSshServer(
     signal: AbortSignal,
   ): Work {
     const folder = `${JOBS_PATH}/swarmdeck-${randomUUID().slice(0, 8)}`
-    // Only the first poll that reaches the node starts the job, so a lost response cannot start a second job.
+    // Every poll runs this script. It starts the job only if the log file does not exist yet, so a retry
+    // after a lost response cannot start a second job.
     const script = `set -e; dir=${folder}
 ${detach}
 if [ ! -e $dir/log ]; then
@@ -151,7 +163,8 @@ tail -n 15 $dir/log`
 
     async *waitUntilIdle(signal) {
       const isIdle = async (each: AbortSignal) => (await run(printLockState, each)) === 'idle'
-      // The first attempt is not retried, so that an unreachable node fails the run immediately.
+      // Check once before `poll`, which retries connection errors, so that an unreachable node fails
+      // immediately.
       const limit = withTimeout(signal, INSPECT_TIMEOUT_MS)
       if (!(await isOverSsh(limit)) || (await isIdle(limit))) return
       yield* poll(hostname, INSTALL_TIMEOUT_MS, signal, async (each) =>
@@ -174,7 +187,7 @@ tail -n 15 $dir/log`
           await run(startDockerScript, each)
           return null
         }
-        // The request is not repeated, because sudo can fail during the shutdown.
+        // Send the reboot command only once, because sudo can fail while the node is shutting down.
         if (!isRequested)
           await run(
             `if [ "$(cat ${BOOT_ID_PATH})" = ${shellQuote(bootId)} ] && [ ! -e ${marker} ]; then : >${marker}; reboot; fi`,

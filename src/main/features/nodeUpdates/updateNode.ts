@@ -1,4 +1,5 @@
-// Updates one node. Each phase reads the actual state first, so running the update again continues an interrupted run.
+// Updates the packages of one node. Each phase first reads the node's current state, so an interrupted update
+// can be resumed by running it again.
 import { AppError } from '../../../shared/errors.ts'
 import { UNSUPPORTED_REASON, type PendingUpdates } from '../../../shared/model/nodeUpdates.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
@@ -59,8 +60,8 @@ export async function* updateNode(initial: NodeContext): Work<Outcome> {
     yield logProgress(`Downloading the updates for ${hostname}`)
     yield* server.download(pending, held, stopSignal)
   }
-  // Record which network routes are already broken before the update. Skip this when resuming, because the
-  // earlier attempt may have broken them.
+  // Record which connections between nodes are already broken, so that they are not blamed on the update.
+  // Skip this when resuming, because the earlier attempt may have broken them.
   if (!isResumed) yield* recordBrokenRoutes(context)
   yield* waitForQuorum(context, stopSignal)
 
@@ -93,8 +94,8 @@ export async function* updateNode(initial: NodeContext): Work<Outcome> {
 }
 
 /**
- * Pauses the node before listing its tasks. Otherwise Swarm could start a task with local data there after
- * the listing.
+ * Pauses the node, then lists its tasks. Pausing first prevents Swarm from starting a new task with local
+ * data that the list would miss.
  */
 async function* pauseNode(context: NodeContext) {
   const { node, run } = context
@@ -111,13 +112,16 @@ async function* pauseNode(context: NodeContext) {
   }
 }
 
-/** Installs, reboots and verifies. Returns a summary, or null if the user stopped the run before any change. */
+/**
+ * Installs the updates, reboots the node if needed and tests its network. Returns a summary, or null if the
+ * user stopped the update before anything changed.
+ */
 async function* upgrade(context: NodeContext, setState: (state: string) => void): Work<string | null> {
   const { node, action, tools, stopSignal, signal } = context
   const server = tools.updates.server(node)
   let key = yield* prepareRestart(context)
   const lockWarning = key === '' ? '' : ' (the manager may need to be unlocked)'
-  // The package lists may have changed during the drain.
+  // Check for updates again, because the package lists may have changed during the drain.
   const before = yield* inspect(context)
   assertSameRelease(node, before)
   if (stopSignal.aborted) return null
@@ -136,11 +140,12 @@ async function* upgrade(context: NodeContext, setState: (state: string) => void)
     }
   }
   setState(`its packages are upgraded, but it has not been rebooted${lockWarning}`)
-  // A package may have restarted Docker.
+  // Installing a package may have restarted Docker, so wait for the node to rejoin the swarm.
   yield* rejoin(context, key)
   let after = yield* inspect(context)
   if (after.incomplete) {
-    // Another installer, such as unattended-upgrades, may be running. A half-installed kernel might not boot.
+    // Another installer, such as unattended-upgrades, may still be running. Wait for it before rebooting,
+    // because a half-installed kernel might not boot.
     yield* poll(`dpkg on ${node.hostname}`, DPKG_TIMEOUT_MS, signal, async (each) => {
       after = (await server.inspect('root', each)) ?? after
       return after.incomplete ? 'some packages are not configured' : null
@@ -175,7 +180,10 @@ async function* tryRejoin(context: NodeContext, key: string): Work {
   }
 }
 
-/** Confirms that Docker may stop on the node now, and returns the unlock key. */
+/**
+ * Checks that Docker can stop safely: the swarm must keep its quorum, and the node must still be drained.
+ * Returns the unlock key, or an empty string if none is needed.
+ */
 async function* prepareRestart(context: NodeContext): Work<string> {
   yield* waitForQuorum(context, context.signal)
   const { hostname, availability } = yield* readNode(context)

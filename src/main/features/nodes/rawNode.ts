@@ -10,7 +10,10 @@ import { isOutOfSequence } from '../services/index.ts'
 import { inspectNode } from '../../core/state/read/nodes.ts'
 import { rawRequest } from '../../core/docker/engineRequest.ts'
 
-/** Avoids `z.record`, which drops a label named __proto__. The next node update would then delete that label. */
+/**
+ * A custom schema is needed because `z.record` drops a label named `__proto__`. The next node update would
+ * then delete that label.
+ */
 const stringMap = z.custom<Readonly<Record<string, string>>>(
   (input) =>
     typeof input === 'object' &&
@@ -31,11 +34,13 @@ const rawNode = z.looseObject({
 export type RawNode = z.infer<typeof rawNode>
 export type RawNodeSpec = RawNode['Spec']
 
-/** Total time to retry an update when Docker times out (20 s per attempt). */
+/**
+ * How long to keep retrying a node update that times out. Docker gives up on each attempt after 20 seconds.
+ */
 const UPDATE_TIMEOUT_MS = 120_000
 const MAX_ATTEMPTS = 6
 
-/** GET /nodes/{id or name}. Errors: `engine.notFound`. */
+/** Reads a node by ID or name. Throws `engine.notFound` if it does not exist. */
 export async function readNode(engine: Engine, reference: string, signal: AbortSignal): Promise<RawNode> {
   const response = await inspectNode(engine, reference, signal)
   const parsed = rawNode.safeParse(response)
@@ -51,7 +56,10 @@ export async function readNode(engine: Engine, reference: string, signal: AbortS
   return parsed.data
 }
 
-/** `apply` returns the complete new spec, or throws. Returns the node as it was before the update. */
+/**
+ * Updates a node's spec, and returns the node as it was before the update.
+ * @param apply returns the complete new spec, or throws to cancel the update
+ */
 export async function changeNode(
   engine: Engine,
   reference: string,

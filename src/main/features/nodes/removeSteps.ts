@@ -1,4 +1,4 @@
-// The steps of removing a node. Each can resume after an interrupted attempt.
+// The steps that remove a node from the swarm. Each step can safely run again after an interruption.
 import { AppError } from '../../../shared/errors.ts'
 import type { Availability, SwarmNode } from '../../../shared/model/node.ts'
 import { isInconclusiveAuthFailure } from '../../core/docker/backoff.ts'
@@ -40,7 +40,10 @@ export function demoteStep(node: SwarmNode, force: boolean, status: NodeOperatio
   }
 }
 
-/** @param to `pause` while waiting for other nodes to stop accepting tasks */
+/**
+ * @param to the new availability. When several nodes are drained together, each is set to `pause` first, so
+ * that tasks do not move between them.
+ */
 export function drainStep(
   { id, hostname }: SwarmNode,
   status: NodeOperationStatus,
@@ -63,15 +66,19 @@ export function drainStep(
   }
 }
 
-/** A manager takes a few seconds to notice its demotion, and a lost connection may recover. */
+/**
+ * How long to retry leaving the swarm. A manager takes a few seconds to notice its demotion, and a lost
+ * connection may recover.
+ */
 const LEAVE_TIMEOUT_MS = 60_000
 /** Shorter timeout for a node that the managers report as down but Swarmdeck can still reach. */
 const DOWN_NODE_LEAVE_TIMEOUT_MS = 30_000
 const RETRY_DELAY_MS = 1000
 
 /**
- * Tells Docker on the node to leave the swarm. Skipped if the node has gone offline. A node that was already
- * down is forced to leave, because an isolated manager never learns that it was demoted.
+ * Sends the leave command to Docker on the node. The step is skipped if the node goes offline. If the
+ * managers already reported the node as down, the command is forced, because an isolated manager never learns
+ * that it was demoted.
  */
 export function leaveStep(
   { id, hostname, state: before }: SwarmNode,
@@ -91,10 +98,10 @@ export function leaveStep(
           const host = await links.nodeHost(id, AbortSignal.any([signal, timeoutSignal]))
           const nodeEngine = await host.engine(AbortSignal.any([signal, timeoutSignal]))
           const { state, nodeId, manager } = await readMembership(nodeEngine, timeoutSignal)
-          if (state === 'inactive') return markLeft('It had already left')
+          if (state === 'inactive') return markLeft('The node had already left the swarm')
           if (nodeId === id && (wasDown || !manager)) {
             await leaveSwarm(nodeEngine, { force: wasDown }, timeoutSignal)
-            return markLeft('It left the swarm')
+            return markLeft('The node left the swarm')
           }
           status.replaced = nodeId !== null && nodeId !== id
           lastMessage =
@@ -139,8 +146,8 @@ export function leaveStep(
 }
 
 /**
- * Errors on the node's connection are temporary while it restarts or changes role. Rejected credentials are not
- * retried, because one attempt per second could lock the user out.
+ * Connection errors are retried, because they are expected while the node restarts or changes role. Rejected
+ * credentials are not retried, because one attempt per second could lock the user out.
  */
 const isRetryable = (error: unknown): boolean =>
   error instanceof AppError &&
@@ -155,7 +162,8 @@ export function waitUntilDownStep({ id, hostname }: SwarmNode, status: NodeOpera
     title: `Wait until ${hostname} is down`,
     async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
       // Skip the wait if the node was not told to leave, because it keeps sending heartbeats and never goes down.
-      if (status.leaveSkipped === true) return { state: 'skipped', detail: 'It was not told to leave' }
+      if (status.leaveSkipped === true)
+        return { state: 'skipped', detail: 'The leave command was not sent to the node' }
       const finalStatus = yield* watch(tools, signal, followDown(id, hostname))
       if (finalStatus === null) return { state: 'stopped' }
       if (finalStatus.state === 'superseded') {
@@ -215,7 +223,7 @@ export function removeStep(
       )
       if (result === null) return { state: 'stopped' }
       status.summary = describeRemoval(hostname, plan, status)
-      return { state: 'done', detail: 'It is no longer listed' }
+      return { state: 'done', detail: 'The node is no longer listed' }
     },
   }
 }

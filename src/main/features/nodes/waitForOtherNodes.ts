@@ -5,7 +5,10 @@ import { formatList } from '../../core/actions/consequence.ts'
 import { retryRequest, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
 import { pollAttempts } from '../../core/jobs/waitUntil.ts'
 
-/** Limits the wait, because each node is paused by a separate action that may be rejected. */
+/**
+ * Stop waiting if no further node is paused for this long. Each node is paused by a separate action, and that
+ * action may have been rejected.
+ */
 const PROGRESS_TIMEOUT_MS = 30_000
 const POLL_INTERVAL_MS = 500
 

@@ -36,7 +36,7 @@ interface OperationsDeps {
   readonly audit: AuditLog
   readonly log: Log
   readonly tools: (connection: ActionTools['connection'], caller: Caller) => ActionTools
-  /** The crash journal for multi-step operations. */
+  /** Records multi-step operations while they run, so that Swarmdeck can report them after a crash. */
   readonly unfinished: Pick<OperationJournal, 'note' | 'forget'>
   readonly work: WorkTracker
   readonly actions: Pick<ActionRegistry, 'engineFor'>
@@ -44,9 +44,9 @@ interface OperationsDeps {
 }
 
 /**
- * How long to wait for Docker to accept or reject an action. The timeout is long because Docker may need
- * to contact a registry. Also, the leader can stall for a minute after a manager joins. It may then step
- * down and still apply the change (seen with Docker 20.10 on a busy host).
+ * How long to wait for Docker to accept or reject an action. The timeout is long because Docker may need to
+ * contact a registry. Also, the swarm leader can stall for a minute after a manager joins. The change may
+ * still be applied, even if the leader steps down (seen with Docker 20.10 on a busy host).
  */
 const ACCEPT_TIMEOUT_MS = 100_000
 /** How long shutdown waits for Docker to respond to a request that was already sent. */
@@ -82,7 +82,7 @@ export class Operations {
   /**
    * Resolves once Docker has accepted the action, then tracks its progress in the background. If the action
    * is rejected, this method throws and the audit log records `refused`.
-   * Errors: `connection.readOnly`, `connection.notConnected`, and any error from the action.
+   * Throws `connection.readOnly` or `connection.notConnected`. Errors from the action are passed on.
    */
   async run(connectionId: string, action: Action, caller: Caller): Promise<Operation> {
     const { clusters, work } = this.#deps
@@ -121,7 +121,8 @@ export class Operations {
     const scaledServices = new ScaledServices()
     let accepted: AcceptedAction
     try {
-      // `alwaysOn.move` is allowed on a read-only connection, because it changes only the always-on host.
+      // `alwaysOn.move` is allowed on a read-only connection, because it changes only the server that runs
+      // Swarmdeck (the always-on host) and not the cluster.
       if (readOnly && action.kind !== 'alwaysOn.move')
         throw new AppError('connection.readOnly', `${name} is read-only, so it cannot be changed.`)
       const connecting = AbortSignal.any([signal, work.signal])
@@ -151,7 +152,8 @@ export class Operations {
     this.#clearInterrupted(operation)
     const followSignal = this.#list.add(operation, (now) => {
       const { id, state, detail } = now
-      // At shutdown, the journal entry stays until the cleanup is verified.
+      // During shutdown, keep the operation in the crash journal. `#recordQuit` removes it once its temporary
+      // changes have been reverted.
       if (!work.signal.aborted && !this.#closing.signal.aborted)
         this.#tryWrite(() => this.#deps.unfinished.forget(id))
       if (state === 'running') return
@@ -224,14 +226,14 @@ export class Operations {
     return this.#list.detach(id)
   }
 
-  /** Call before a connection is removed. */
+  /** Stops tracking all operations of a connection. Call this before removing the connection. */
   detachAll(connectionId: string): void {
     for (const operation of this.#list.all()) {
       if (operation.connectionId === connectionId) this.detach(operation.id)
     }
   }
 
-  /** Running operations are not removed. */
+  /** Removes finished operations from the list and the crash journal. Running operations are ignored. */
   clear(ids: readonly string[]): void {
     for (const id of ids) {
       if (this.#list.find(id)?.state !== 'running') this.#tryWrite(() => this.#deps.unfinished.forget(id))
@@ -239,7 +241,7 @@ export class Operations {
     this.#list.clear(ids)
   }
 
-  /** Adds an operation from an earlier Swarmdeck run. */
+  /** Adds an operation from before Swarmdeck's last restart to the list. */
   addFinished(ended: Operation): void {
     this.#list.add(ended, () => {})
   }
@@ -291,7 +293,7 @@ export class Operations {
     else this.#tryWrite(() => unfinished.forget(id))
   }
 
-  /** A new action on the same target replaces any interrupted operation on it. */
+  /** Removes interrupted operations that have the same target as the new operation, which replaces them. */
   #clearInterrupted({ connectionId, target }: Operation): void {
     const interrupted = this.#list
       .all()
@@ -327,7 +329,10 @@ export class Operations {
     return new AppError('internal', 'The action failed unexpectedly.', { cause: error })
   }
 
-  /** A failed database write must not stop Swarmdeck from tracking a change that Docker has accepted. */
+  /**
+   * Logs a failed database write instead of throwing, so that Swarmdeck keeps tracking a change that Docker
+   * has accepted.
+   */
   #tryWrite<T>(write: () => T): T | null {
     try {
       return write()
@@ -338,7 +343,10 @@ export class Operations {
   }
 }
 
-/** Returns the service if the action deploys a version of it in a single update. */
+/**
+ * If the action deploys a new version of a service in a single update, returns that service. Otherwise
+ * returns null.
+ */
 function findUpdatedService(action: Action): string | null {
   if (action.kind === 'app.switch') return action.app
   return action.kind === 'service.image' || action.kind === 'service.edit' ? action.service : null

@@ -1,4 +1,4 @@
-// Follows an accepted action until it finishes, and writes its progress to the operation list.
+// Tracks an action that Docker has accepted until it finishes, and writes its progress to the operation list.
 import { setTimeout as pause } from 'node:timers/promises'
 import { AppError } from '../../../shared/errors.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
@@ -11,7 +11,7 @@ import { withSiteGuard } from '../../core/actions/siteGuard.ts'
 import type { OperationList } from './operationList.ts'
 import { describePublishedUrls } from './publishedUrls.ts'
 
-/** The delay allowed between Docker applying a change and responding to the request. */
+/** How long Docker may take to respond to a request after it has applied the change. */
 const RESPONSE_GRACE_MS = 500
 
 interface ProgressTrackerDeps {
@@ -144,10 +144,10 @@ export class ProgressTracker {
     await verify?.(tools, signal)
   }
 
-  /** When a deploy converges, appends the URLs of its published ports to the log. */
+  /** Saves the operation's status. When a deploy succeeds, also logs the URLs of its published ports. */
   #update(id: string, connectionId: string, status: FollowStatus | StepStatus): void {
     const { clusters } = this.#deps
-    // Demo nodes have fictitious addresses.
+    // Omit the URLs in the demo, because its node addresses are not real.
     const urls =
       status.state === 'converged' && !clusters.connection(connectionId).demo
         ? describePublishedUrls(this.#list.get(id), clusters.get(connectionId).feed.state)
@@ -160,7 +160,8 @@ export class ProgressTracker {
    * Swarmdeck or from another tool.
    */
   async #findSuperseding(id: string): Promise<Operation | null> {
-    // A poll can see a change before Docker has responded to the request that made it.
+    // Wait briefly for the newer operation to be listed. It is added only when Docker responds to its
+    // request, and a poll can see the change before that.
     await pause(RESPONSE_GRACE_MS)
     const { connectionId, target } = this.#list.get(id)
     const all = this.#list.all()
@@ -182,7 +183,7 @@ export class ProgressTracker {
   }
 }
 
-/** Returns the changes that the next start cannot revert automatically. */
+/** Describes the temporary changes that Swarmdeck could not revert automatically after a crash. */
 export function getUnrevertableChanges({ action, leftovers }: AcceptedAction): readonly string[] | undefined {
   return action.kind === 'node.update' || action.kind === 'backup.restore' ? leftovers?.() : undefined
 }

@@ -87,7 +87,7 @@ async function checkLogin(
     timeoutMs: CHECK_TIMEOUT_MS,
     timeoutError: () =>
       new AppError('operation.failed', `${name} does not accept the password in ${login.file}.`, {
-        hint: 'Set that password in the database, or rotate the secret to the previous password.',
+        hint: 'Change the database password to the one in that file, or rotate the secret back to the previous password.',
       }),
     signal,
   })

@@ -1,4 +1,4 @@
-// Chooses a replacement for each old node, and rewrites references to old nodes.
+// Maps each node in a backup to a node of the current swarm, and rewrites references to the old nodes.
 import { isImageConstraint, readAppRecord, toAppRecordLabel } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -13,10 +13,10 @@ export type NodeMapping = ReadonlyArray<{ readonly from: OldNode; readonly to: S
 type Choices = Readonly<Record<string, string>>
 
 /**
- * Proposes a target for each node in the backup. The first choice is the same node, and the second is a
- * node with the same hostname. The fallback is the least used node with the same architecture and role.
- * Returns an empty mapping if no node accepts tasks.
- * @param earlier the mapping of an unfinished restore
+ * Proposes a replacement for each node in the backup. The first choice is a node with the same ID, and the
+ * second is a node with the same hostname. Otherwise the least used node is chosen, preferring nodes with the
+ * same architecture and role. Returns an empty mapping if no node accepts tasks.
+ * @param earlier the choices from an unfinished restore, which take precedence
  */
 export function proposeMapping(
   old: readonly OldNode[],
@@ -42,7 +42,10 @@ export function proposeMapping(
   })
 }
 
-/** Applies the user's choices to the proposal. Errors: `input.invalid`. */
+/**
+ * Applies the user's choices to the proposed mapping. Throws `input.invalid` if a chosen node is unknown,
+ * ambiguous or unavailable.
+ */
 export function applyChoices(
   proposed: NodeMapping,
   choices: Choices,
@@ -65,7 +68,7 @@ export function applyChoices(
     if (match !== undefined && other === undefined) return { from, to: match }
     throw createError(
       `${choice} cannot replace ${from.hostname}.`,
-      'Choose one ready, active node, by its ID or a unique hostname.',
+      'Choose a node that is ready and active. If several nodes have the same hostname, use the node ID.',
     )
   })
 }
@@ -80,7 +83,10 @@ export function mapReference(reference: string, mapping: NodeMapping): string {
   return reference === match.from.id ? match.to.id : match.to.hostname
 }
 
-/** Maps every constraint in the text, including the default in `node.hostname==${NODE:-old}`. */
+/**
+ * Replaces old node IDs and hostnames in every placement constraint in the text. This includes variable
+ * defaults, such as `old` in `node.hostname==${NODE:-old}`.
+ */
 export const mapConstraints = (text: string, mapping: NodeMapping): string =>
   text.replaceAll(
     /(\bnode\.(?:id|hostname)\s*[=!]=\s*(?:\$\{\w+:?-)?)([\w.-]+)/gi,

@@ -21,7 +21,7 @@ import { pollAttempts, retry } from '../../core/jobs/waitUntil.ts'
 /** Collects results for the final message, which is also shown if the removal is stopped early. */
 export interface RemovalReport {
   readonly removed: string[]
-  /** For example, `secret shop_key, which mail_web uses`. */
+  /** Describes each object that is still in use, such as `secret shop_key, which mail_web uses`. */
   readonly inUse: string[]
 }
 
@@ -57,7 +57,7 @@ export function removeObjectsStep(
   }
 }
 
-/** Falls back to Docker's message if no service is known to use the object. */
+/** Names the services that still use an object. If none are known, quotes Docker's error message instead. */
 function describeInUse(
   label: string,
   id: string,
@@ -81,12 +81,15 @@ function outcomeOf(
   report.inUse.push(...remaining)
   const detail = `In use: ${remaining.join('; ')}`
   const error = new AppError('engine.conflict', 'Part of this stack is still in use.', {
-    hint: 'Detach the remaining objects from the services and containers that use them, then remove the objects or the stack again.',
+    hint: 'Detach the remaining objects from the services and containers that use them. Then remove the stack again, or remove each object separately.',
   })
   return { state: 'failed', detail, error }
 }
 
-/** Finds tasks by the stack's label, which they keep after their service is removed. */
+/**
+ * Waits for the tasks of the removed services to stop. The services no longer exist, so the tasks are found
+ * by their stack label.
+ */
 export function waitForTasksStep(stack: string, services: readonly LiveService[]): Step {
   const ids = new Set(services.map(({ id }) => id))
   return {
@@ -124,7 +127,7 @@ export function waitForTasksStep(stack: string, services: readonly LiveService[]
   }
 }
 
-/** Nodes release a network some time after its last task stops. */
+/** How long to retry removing networks. A network stays in use for a while after its last task stops. */
 const NETWORK_TIMEOUT_MS = 90_000
 const RETRY_INTERVAL_MS = 1000
 
@@ -149,7 +152,8 @@ export function removeNetworksStep(
         const isUsedByOthers = usedByOthers.some((each) => each.id === id)
         const schedule = { intervalMs: RETRY_INTERVAL_MS, signal, startedAt, attemptAfterAbort: true }
         for await (const attempt of pollAttempts(schedule)) {
-          // Catch "in use" here, or the retry helper would treat it as a temporary Docker failure.
+          // Catch the "in use" error here. Otherwise `retryRequest` would retry it as a temporary Docker
+          // failure.
           const done = yield* retryRequest(tools, signal, (engine, requestSignal) =>
             removeObject(engine, 'network', id, name, requestSignal).then(() => null, rethrowUnlessInUse),
           )
@@ -182,7 +186,10 @@ export function removeNetworksStep(
   }
 }
 
-/** Timeout for Docker to stop listing a removed network. Its name cannot be reused while it is listed. */
+/**
+ * How long to wait for Docker to stop listing a removed network. Until then, the network's name cannot be
+ * reused.
+ */
 const NETWORK_RELEASE_TIMEOUT_MS = 20_000
 
 async function stillListed(
@@ -204,7 +211,7 @@ function rethrowUnlessInUse(error: unknown): AppError {
   throw error
 }
 
-/** A container still holds its volumes while it is being removed. */
+/** How long to retry removing a volume. It stays in use until Docker has finished removing its containers. */
 const VOLUME_TIMEOUT_MS = 30_000
 
 export interface VolumeToRemove {
@@ -215,8 +222,9 @@ export interface VolumeToRemove {
 }
 
 /**
- * Removes each volume from its node, and continues after a failure. Volumes that another service mounts
- * are skipped. Docker itself protects a volume only while a container on that node uses it.
+ * Removes each volume from its node, and continues after a failure. A volume is not removed if another
+ * service mounts it. Swarmdeck checks this itself, because Docker protects a volume only while a container on
+ * that node uses it.
  */
 export function removeVolumesStep(
   volumes: readonly VolumeToRemove[],

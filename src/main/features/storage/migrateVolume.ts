@@ -26,7 +26,10 @@ import { volumeExistsError, type NodeRef } from './checkVolumeName.ts'
 import { describeLeftoverVolume } from './leftoverVolume.ts'
 import { createVolume, listVolumeContainers, removeVolume, type VolumeContainer } from './volumeApi.ts'
 
-/** Changes nothing until the first step runs. Errors: `data.atRisk` if `copy` is omitted, or any `planMigration` error. */
+/**
+ * Plans the migration and returns its steps without running them. Throws `data.atRisk` if the action omits
+ * `copy`. Errors from `planMigration` are passed on.
+ */
 export async function migrateVolume(action: MigrateAction, context: ActionContext): Promise<AcceptedAction> {
   const { tools } = context
   const { volume, name, stackFile } = action
@@ -134,7 +137,7 @@ function testTargetStep(
       const test = async ({ id }: NodeRef) =>
         checkShareTarget(await tools.nodeHost(id, signal), target, signal)
       try {
-        // Test one node before the others, because it may have to create the folder.
+        // Test one node before the others, because the first test may have to create the folder on the share.
         const { created } = await test(first)
         await forEachLimited(others, MAX_PARALLEL_TESTS, async (node) => void (await test(node)))
         for (const { node } of copies) {
@@ -156,7 +159,10 @@ function testTargetStep(
 
 const POLL_INTERVAL_MS = 500
 
-/** Waits for containers to exit. They can still write during their stop grace period, even at 0 replicas. */
+/**
+ * Waits for the containers of the stopped services to exit. After a service is scaled to 0, its containers
+ * can still write to the volume during their stop grace period.
+ */
 async function waitForExit(
   { usage: context, stops }: MigrationPlan,
   volume: string,
@@ -197,8 +203,9 @@ const checkMigratedServiceStep = ({ id, name }: StoppedService): Step => ({
 const CLEANUP_TIMEOUT_MS = 10_000
 
 /**
- * One step per node. The target must be a new volume, because mixing old and new files would corrupt a database.
- * If a step fails or is stopped, the new volumes are removed so that the name is free for another attempt.
+ * Returns one copy step per node. The target volume must not exist yet, because mixing old and new files
+ * would corrupt a database. If a step fails or is stopped, the new volumes are removed so that the name is
+ * free for another attempt.
  */
 function copySteps(
   plan: MigrationPlan,

@@ -31,14 +31,17 @@ export interface StoppedService {
   readonly name: string
   /** The replica count before the stop. */
   readonly replicas: number
-  /** Pin the service even if it has no local data yet, because data is about to be copied to its nodes. */
+  /**
+   * If true, the service is constrained to its current nodes even if it has no local data yet. Set this if
+   * data is about to be copied to those nodes.
+   */
   readonly gainsLocalData?: boolean
 }
 
 /**
- * Scales the service to 0 and pins it to the nodes with its data in the same update. The service then returns
- * to those nodes even if it is started outside Swarmdeck.
- * @param journal lets Swarmdeck restart the service after a crash
+ * Scales the service to 0. The same update adds temporary placement constraints for the nodes that have its
+ * data, so the service returns to those nodes even if it is started outside Swarmdeck.
+ * @param journal records the replica count, so that Swarmdeck can restart the service after a crash
  */
 export function stopServiceStep(service: StoppedService, journal: ReplicaJournal): Step {
   const { id, name } = service
@@ -78,7 +81,8 @@ export async function* requestStop(
 /** Prevents crash recovery from restarting these services. Call the returned function to reenable recovery. */
 export function suspendRecovery(stops: readonly StoppedService[], journal: ReplicaJournal): () => void {
   for (const { id, name } of stops) {
-    // Record 0 replicas before deleting the journal entry. Otherwise, shutdown would treat the service as restarted.
+    // Deleting a journal entry normally means that the service was scaled up again. Record an original count
+    // of 0 first, so that the cleanup at shutdown does not treat the service as restarted.
     journal.note({ id, name, from: 0, to: 0 })
     journal.forget(id)
   }
@@ -87,7 +91,10 @@ export function suspendRecovery(stops: readonly StoppedService[], journal: Repli
   }
 }
 
-/** Pins a service that is updated without being stopped. `restartServicesStep` removes the pin. */
+/**
+ * Adds temporary placement constraints that keep a running service on its nodes during an update.
+ * `restartServicesStep` removes the constraints.
+ */
 export function pinServiceStep(
   { id, name, gainsLocalData }: Omit<StoppedService, 'replicas'>,
   { pins }: ReplicaJournal,
@@ -117,7 +124,10 @@ export function pinServiceStep(
   }
 }
 
-/** Returns the nodes that hold the service's local data. Empty if it has no local data, and null if it is not running. */
+/**
+ * Returns the IDs of the nodes that hold the service's local data. Returns an empty list if the service has
+ * no local data, and null if it is not running.
+ */
 async function findDataNodes(
   engine: Engine,
   { ID: id, Spec: spec }: RawService,
@@ -188,9 +198,10 @@ export function restartServicesStep(stops: readonly StoppedService[], journal: R
 }
 
 /**
- * Waits until a pinned service runs on its nodes, then removes the pin. If the service does not start, the pin
- * stays, so that the service cannot start on another node with an empty volume.
- * Errors: `data.leftBehind` if the service runs elsewhere, `operation.failed` if it does not start.
+ * Waits until the service is running on the nodes with its data, then removes its temporary placement
+ * constraints. If the service does not start, the constraints stay, so that it cannot start on another node
+ * with an empty volume.
+ * Throws `data.leftBehind` if the service runs on another node, and `operation.failed` if it does not start.
  */
 export async function* returnToNode(
   serviceId: string,
@@ -240,7 +251,7 @@ function notStartedError(pin: Pin, reason: string, tools: StepTools): AppError {
       hint: `Open ${pin.name} to see the state of its tasks.`,
     })
   return new AppError('operation.failed', message, {
-    hint: `A temporary constraint keeps the service with its data on ${nodeNames(pin.nodes, tools.state().nodes)} until the service is running. To let the service start elsewhere without that data, run: ${removePinCommand(pin)}`,
+    hint: `The service’s data is on ${nodeNames(pin.nodes, tools.state().nodes)}, so a temporary constraint lets it start only there. The constraint is removed once the service is running. To let the service start elsewhere without that data, run: ${removePinCommand(pin)}`,
   })
 }
 

@@ -19,7 +19,10 @@ import { findRunningNodes } from '../../../core/state/findRunningNodes.ts'
 export interface CheckTools {
   readonly engine: (signal: AbortSignal) => Promise<Engine>
   readonly host: (nodeId: string, signal: AbortSignal) => Promise<Host>
-  /** @param at connects to this address instead of resolving the hostname */
+  /**
+   * Sends a request to the site. If `at` is set, it connects to that address instead of resolving the
+   * hostname.
+   */
   readonly probe: (site: ServiceSite, signal: AbortSignal, at?: string) => Promise<ProbeResult>
 }
 
@@ -41,8 +44,8 @@ interface CheckedSite extends ServiceSite {
 const DIAGNOSTICS_TIMEOUT_MS = 10_000
 
 /**
- * @param history passed only for background checks. A background check skips the diagnostics if the site
- * works.
+ * Sends a request to the site and diagnoses any problem.
+ * @param history is passed only by background checks, which skip the diagnostics if the site works
  */
 export async function checkSite(
   target: CheckedSite,
@@ -54,7 +57,8 @@ export async function checkSite(
   const probe = await tools.probe(target, signal)
   const response = probe.kind === 'answer' ? probe : null
   const works = history !== undefined && isWorking(probe)
-  // If the site works while this Traefik is stopped, another proxy serves it.
+  // If the site works although its Traefik service is stopped, another proxy must be serving it. Ignore
+  // Traefik in that case.
   const proxy = works && target.proxy?.running === 0 ? undefined : target.proxy
   const site = {
     ...describeSite({ ...target, proxy }, state),
@@ -63,8 +67,8 @@ export async function checkSite(
   const limit = AbortSignal.any([signal, AbortSignal.timeout(DIAGNOSTICS_TIMEOUT_MS)])
   const found = works ? noDiagnostics : await collectDiagnostics(probe, site, target, state, tools, limit)
   signal.throwIfAborted()
-  // A site behind a CDN serves the CDN's trusted certificate instead of the swarm's certificate. That must not
-  // raise a DNS alert.
+  // A site behind a CDN serves the CDN's trusted certificate instead of the swarm's. Background checks ignore
+  // this mismatch, because it would raise a false alert that DNS points to the wrong server.
   const mayBeCdn = history !== undefined && response?.certificate?.trusted === true
   const check = diagnoseSite(
     probe,
@@ -79,8 +83,9 @@ export async function checkSite(
 }
 
 /**
- * Throws `engine.notFound` if the app has no such address.
- * @param domain one of the app's domains; defaults to its first address
+ * Returns the site to check for an app. Throws `engine.notFound` if the app has no URL or does not use
+ * `domain`.
+ * @param domain one of the app's domains. If undefined, the app's main URL is used.
  */
 export function findAppSite(app: App, domain: string | undefined, { services }: ClusterState): CheckedSite {
   const service = services.get(app.serviceId)
@@ -104,7 +109,8 @@ function describeSite(
 ): Site {
   const all = [...nodes.values()]
   const traefikNodeIds = findRunningNodes(tasks, traefik?.id)
-  // In a large swarm, Swarmdeck may not have loaded the tasks. Assume then that Traefik can run on any node.
+  // In a large swarm, Traefik's tasks may not be loaded yet. In that case, assume that every node serves
+  // Traefik, as it does if the ports use the routing mesh.
   const isOnAnyNode =
     traefik !== undefined &&
     traefik.running > 0 &&
@@ -134,7 +140,9 @@ function describeSite(
   }
 }
 
-/** Runs only the checks needed to explain the probe result. A check that fails yields null. */
+/**
+ * Runs only the checks that are needed to explain the probe result. If a check throws, its result is null.
+ */
 async function collectDiagnostics(
   probe: ProbeResult,
   { url, proxy, source, workingAddress }: Site,
@@ -192,7 +200,10 @@ async function findTraefikError(
   return last
 }
 
-/** Example: `ERR Unable to … error="…: acme: error: 400 :: urn:ietf:params:acme:error:dns :: no such name" …` */
+/**
+ * Extracts the error message from a Traefik log line. Returns null if the line is not an error. Example line:
+ * `ERR Unable to … error="…: acme: error: 400 :: urn:ietf:params:acme:error:dns :: no such name" …`
+ */
 export function parseTraefikError(rawLine: string): string | null {
   const line = stripVTControlCharacters(rawLine)
   if (!/\bERR\b|level"?[=:]"?error/.test(line)) return null

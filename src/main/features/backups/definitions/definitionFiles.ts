@@ -1,4 +1,5 @@
-// Reads and writes the files of cluster definitions.
+// Reads, encrypts and decrypts the files of a cluster definition, which is a backup of a swarm's
+// configuration.
 import { AppError } from '../../../../shared/errors.ts'
 import { definitionManifest, type DefinitionManifest } from '../../../../shared/model/definitionManifest.ts'
 import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
@@ -59,6 +60,6 @@ const toDecryptError = (cause: unknown): AppError =>
       })
     : damagedError(cause)
 
-/** The age format is authenticated, so this throws if the file was changed or truncated. */
+/** Throws if the file was modified or truncated, which the `age` encryption format detects. */
 export const decrypt = (data: Bytes, passphrase: string, signal: AbortSignal): Bytes =>
   decompressStream(cryptStream('decrypt', data, passphrase, toDecryptError, signal), signal)

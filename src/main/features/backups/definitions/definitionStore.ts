@@ -1,5 +1,6 @@
-// Stores cluster definitions and their images, always encrypted. The manifest is written last, so a file without a
-// manifest is a leftover of an interrupted backup.
+// Stores cluster definitions (backups of a swarm's configuration) and their images in encrypted form. Each
+// definition's manifest is written last, so a file without a manifest is left over from an interrupted
+// backup.
 import { hash, randomBytes } from 'node:crypto'
 import { AppError } from '../../../../shared/errors.ts'
 import { isUsable } from '../../../../shared/model/backup.ts'
@@ -95,8 +96,10 @@ export function createDefinitionStore({ backupStore, isEncrypted, log }: Deps) {
   }
 
   /**
-   * Removes files that no definition refers to. Recent files stay, because a running backup may have written them.
-   * @param released images of deleted definitions, which are removed regardless of their age
+   * Removes files that no definition refers to. Recent files are kept, because they may belong to a backup
+   * that is still running.
+   * @param released the image paths of definitions that were just deleted. If unused, these images are
+   * removed regardless of their age.
    */
   async function removeUnused(
     destination: string,
@@ -122,10 +125,13 @@ export function createDefinitionStore({ backupStore, isEncrypted, log }: Deps) {
     /** False for an unknown destination. */
     isEncrypted,
 
-    /** The definitions of all swarms, newest first. Does not need the passphrase. */
+    /**
+     * Lists the definitions of all swarms, newest first. Only manifests are read, so no passphrase is needed.
+     */
     list: async (destination: string, signal: AbortSignal): Promise<DefinitionSummary[]> => {
       const { definitions, sizes, isAllReadable } = await scan(destination, DEFINITIONS_FOLDER, signal)
-      // Listing the backups also reports unreadable manifests as a problem of the destination.
+      // Do not return early if a manifest is unreadable. The call to `backupStore.list` below reports that
+      // problem to the user.
       if (definitions.length === 0 && isAllReadable) return []
       const backups = (await backupStore.list(destination, signal)).filter(isUsable)
       const present = new Set([...sizes.keys(), ...backups.map(({ path }) => path)])
@@ -135,7 +141,10 @@ export function createDefinitionStore({ backupStore, isEncrypted, log }: Deps) {
       }))
     },
 
-    /** Newest first. The filter is needed because similar stack names can map to the same folder. */
+    /**
+     * Lists the definitions for one swarm, stack and backup rule, newest first. The folder's contents must be
+     * filtered, because stacks with similar names can share a folder.
+     */
     listSeries: async (
       destination: string,
       series: Series,
@@ -146,7 +155,10 @@ export function createDefinitionStore({ backupStore, isEncrypted, log }: Deps) {
           swarmId === series.swarmId && stack === series.stack && ruleId === series.ruleId,
       ),
 
-    /** The result contains secrets. Errors: `backup.notFound`, `backup.damaged`, `backup.destinationRefused`. */
+    /**
+     * Returns the decrypted definition, which contains secrets. Throws `backup.notFound`, `backup.damaged` or
+     * `backup.destinationRefused`. Throws `input.invalid` if a newer version of Swarmdeck saved it.
+     */
     read: async ({ destination, path }: BackupRef, signal: AbortSignal): Promise<ClusterDefinition> => {
       const storage = await open(destination, signal)
       const { format, sha256 } = await readDefinitionManifest(storage, path, signal)
@@ -164,7 +176,7 @@ export function createDefinitionStore({ backupStore, isEncrypted, log }: Deps) {
         decrypted.set(key, text)
         setTimeout(() => decrypted.delete(key), DECRYPTED_TTL_MS).unref()
       }
-      // Parser errors are dropped, because they can quote secrets.
+      // Do not pass on the parser's error, because its message can contain secrets.
       const { data } = clusterDefinition.safeParse(tryParseJson(text))
       if (data === undefined) throw damagedError()
       return data
@@ -181,8 +193,8 @@ export function createDefinitionStore({ backupStore, isEncrypted, log }: Deps) {
     },
 
     /**
-     * Stores an image archive. If the previous definition has the same archive, it is reused, unless a test
-     * found that definition to be damaged.
+     * Stores an image archive. If an earlier definition already stored this image, its file is reused. The
+     * file is written again if a test found that the earlier definition is damaged.
      */
     addImage: async (
       destination: string,
@@ -252,7 +264,7 @@ export function createDefinitionStore({ backupStore, isEncrypted, log }: Deps) {
     },
 
     /**
-     * Saves a test result. Write errors are ignored, because the destination may be read-only.
+     * Saves a test result in the manifest. Errors are only logged, because the destination may be read-only.
      * @param missingCount the number of missing items, or null if the definition itself is damaged
      */
     recordTest: async (
@@ -274,7 +286,7 @@ export function createDefinitionStore({ backupStore, isEncrypted, log }: Deps) {
       }
     },
 
-    /** Also removes the images that no other definition needs. Data backups stay. */
+    /** Removes the definitions and any images that only they use. Volume and database backups are kept. */
     remove: async (destination: string, paths: readonly string[], signal: AbortSignal): Promise<void> => {
       for (const [folder, group] of Map.groupBy(paths.filter(isDefinitionPath), folderOf)) {
         const { storage, definitions } = await scan(destination, folder, signal)

@@ -50,7 +50,8 @@ async function listTasks(
 
 /**
  * Returns the base64-encoded values by secret ID. If some secrets could not be read, `problem` explains why.
- * Calls `warn` if the temporary service could not be removed, even if the backup was canceled.
+ * Secrets that cannot be read from a running container are mounted in a temporary service. If that service
+ * cannot be removed afterward, `warn` is called, even if the backup was canceled.
  */
 export async function readSecretValues(
   secrets: readonly SavedObject[],
@@ -86,7 +87,9 @@ export async function readSecretValues(
   }
 }
 
-/** Uses `cat`, because Docker's archive endpoint does not see mounted secrets. */
+/**
+ * Reads a secret by running `cat` in the container, because Docker's archive API cannot read mounted secrets.
+ */
 async function readFile(
   { NodeID, Status }: TaskRecord,
   target: string,
@@ -128,7 +131,8 @@ async function withReader(
     throw new AppError('engine.conflict', 'No active node can run the temporary service.')
   const name = scratchName()
   const ContainerSpec = {
-    // Swarm does not pull an image that is given by ID, so this also works without internet access.
+    // Use the image ID if the node already has the image. Swarm then skips the pull, so no internet access is
+    // needed.
     Image: (await findImage(READER_IMAGE, [node.id], context))?.Id ?? READER_IMAGE,
     Command: ['sleep', String(READER_LIFETIME_SECONDS)],
     StopSignal: 'SIGKILL',
@@ -187,7 +191,7 @@ const removeService = (engine: Engine, reference: string, signal: AbortSignal): 
 
 const readerRecord = z.object({ ID: z.string(), CreatedAt: text, Spec: z.object({ Labels: labelMap }) })
 
-/** Removes the temporary services of processes that are gone. */
+/** Removes temporary services that were left behind by Swarmdeck processes that are no longer running. */
 export async function removeAbandonedReaders(engine: Engine, signal: AbortSignal): Promise<void> {
   const about = 'temporary services'
   const query = { filters: { label: [scratchLabel] } }

@@ -1,4 +1,4 @@
-// The setup steps that install, update and remove the swarm port rules.
+// The setup steps that add, update and remove the firewall rules for the swarm ports.
 import { AppError } from '../../../../shared/errors.ts'
 import { pluralize } from '../../../core/actions/consequence.ts'
 import { readServerAddresses } from '../../../core/hosts/serverAddresses.ts'
@@ -21,7 +21,7 @@ import type { RunContext, StepHandler } from './stepHandler.ts'
 
 const STEP_TIMEOUT_MS = 15 * 60_000
 
-/** The returned function accepts a node ID or the ID of a server in the setup. */
+/** Returns a function that connects to a host, given either its node ID or its server ID in this setup. */
 const createSetupHostGetter =
   ({ spec, tools }: RunContext): GetNodeHost =>
   async (id, signal) => {
@@ -49,7 +49,8 @@ export const allowServers: StepHandler = {
     const servers = listServers(context)
     const members = await listMembers(context)
     const lines: string[] = []
-    // An unreachable server is reported by its join step.
+    // Ignore failures here. If a server is unreachable, the step that joins it to the swarm reports the
+    // error.
     await runOnNodes(
       servers,
       getHost,
@@ -69,7 +70,8 @@ export const allowServers: StepHandler = {
         if ('state' in node && node.state !== 'ready') throw new Error('The node is down.')
         if (lines.length === 0 || (await readAllowList(host, signal)) === null) return
         restricted.add(node.id)
-        // A new server may have rules from an earlier swarm, which would block the members.
+        // On a new server, also allow the existing nodes. The server may still have rules from an earlier
+        // swarm that would block them.
         await runFirewallScript(host, ['allow', ...lines, ...('state' in node ? [] : memberLines)], signal)
       },
       context.signal,
@@ -80,7 +82,7 @@ export const allowServers: StepHandler = {
         'engine.failed',
         `The swarm port rules could not be updated on ${describeFailures(blocking)}.`,
         {
-          hint: 'These rules would block the new servers. Check that Swarmdeck has root access there, then resume the setup.',
+          hint: 'These rules would block the new servers. Check that Swarmdeck has root access on the listed servers, then resume the setup.',
         },
       )
     const summary = `Updated the rules on ${pluralize(restricted.size, 'server')}`
@@ -113,7 +115,10 @@ export const restrictPorts: StepHandler = {
   },
 }
 
-/** An unreachable server is reported, but does not block the undo. */
+/**
+ * Removes the firewall rules when a setup is undone. Unreachable servers are reported, but do not fail the
+ * step.
+ */
 export const removePortRules: StepHandler = {
   timeoutMs: STEP_TIMEOUT_MS,
   cancelable: false,

@@ -20,18 +20,21 @@ export interface RunTools {
    * when it joined retries once a minute (libnetwork's rejoinClusterInterval).
    */
   readonly gossipMs: number
-  /** The connection stays open between steps. */
+  /** Returns the connection to a server. It stays open between steps. */
   host(machineId: string): Host
-  /** Records that a fix was applied, and reconnects so that changes to the user's groups take effect. */
+  /**
+   * Records that a fix was applied to a server. Also reconnects, because changes to the SSH user's groups
+   * take effect only at the next login.
+   */
   markRepaired(repair: Repair): void
   /**
-   * Returns the Docker client for the connected manager of the existing swarm. Throws transport errors and
-   * `connection.*`.
+   * When servers are added to an existing swarm, returns the Docker client for that swarm's manager. Throws a
+   * transport error or a `connection.*` error if the manager is unavailable.
    */
   connectedEngine(signal: AbortSignal): Promise<Engine>
-  /** Connects to an existing node. Throws `nodeLink.*` and `ssh.*`. */
+  /** Connects to a node that is already in the swarm. Throws a `nodeLink.*` or `ssh.*` error on failure. */
   memberHost(nodeId: string, signal: AbortSignal): Promise<Host>
-  /** Saves how to connect to a server that has joined. */
+  /** Saves the connection settings of a server that has joined the swarm. */
   saveNodeLink(machine: MachineSpec, nodeId: string): Promise<void>
   /** Deletes the node connection that `saveNodeLink` saved. */
   forget(nodeId: string): Promise<void>
@@ -41,15 +44,15 @@ export interface RunTools {
 
 export interface RunContext {
   readonly tools: RunTools
-  /** Reflects every change made through `updateSpec`. */
+  /** The current settings of the setup, including all changes made through `updateSpec`. */
   readonly spec: RunSpec
-  /** Null if the step applies to all servers. */
+  /** The server that the step runs on, or null if the step applies to all servers. */
   readonly machineId: string | null
   /** Whether this setup has already attempted a swarm init or join on the server. */
   readonly wasStarted: (machineId: string) => boolean
   /** True if an init or join was already attempted on this step's server. */
   readonly isRetry: boolean
-  /** Servers that the user chose to continue without. */
+  /** The IDs of the servers that the user chose to skip. */
   readonly skippedIds: ReadonlySet<string>
   /** Removes a skipped server from the setup. */
   readonly drop: (machineId: string) => void
@@ -59,7 +62,7 @@ export interface RunContext {
   readonly signal: AbortSignal
   /** Aborts only when the user stops the run. Non-cancelable steps use it for waits that are safe to interrupt. */
   readonly stop: AbortSignal
-  /** Persists the change immediately. */
+  /** Updates `spec` and saves it immediately. */
   readonly updateSpec: (facts: Partial<RunSpec>) => void
   /** Reports a short progress message and optional log lines. */
   readonly report: ReportProgress
@@ -107,7 +110,7 @@ export function toStep(
         const signal = handler.cancelable ? AbortSignal.any([timeout, stop]) : timeout
         const context: RunContext = {
           ...run,
-          // A getter, so that updates made during the step are visible.
+          // Use a getter so that the step sees the changes that `updateSpec` makes while it runs.
           get spec() {
             return run.spec
           },
@@ -156,7 +159,7 @@ async function runWithRetry(context: RunContext, handler: StepHandler): Promise<
         attempts += 1
         context.report('Connection lost; retrying')
       }
-      // Nothing is in progress here, so it is safe to stop.
+      // No request is running during this delay, so the user can safely stop even a non-cancelable step.
       await pause(RETRY_DELAY_MS, AbortSignal.any([context.signal, context.stop]))
       context.stop.throwIfAborted()
     }
@@ -164,9 +167,9 @@ async function runWithRetry(context: RunContext, handler: StepHandler): Promise<
 }
 
 /**
- * When a join is retried, wait longer for a leader, because a partially joined manager already counts
- * toward quorum. With Docker 20.10, managers took 45 to 120 seconds to reconnect after a network
- * partition.
+ * Returns how long to wait for a leader. The timeout is longer when a join is retried: a partially joined
+ * manager already counts toward quorum, so the election may have to wait for it. With Docker 20.10, managers
+ * took 45 to 120 seconds to reconnect after a network partition.
  */
 const leaderTimeoutMs = ({ tools, isRetry }: RunContext): number =>
   isRetry ? 3 * tools.electionMs : tools.electionMs

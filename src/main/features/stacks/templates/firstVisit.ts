@@ -11,7 +11,8 @@ import { findRunningNodes } from '../../../core/state/findRunningNodes.ts'
 
 /**
  * Returns the template settings of the last successful deploy, because a failed update may not be in effect.
- * @param history newest first
+ * Falls back to the newest revision if no deploy succeeded or if the stack now uses a different template.
+ * @param history the stack's revisions, newest first
  */
 export function findDeployedOrigin(history: readonly StoredRevision[]): Origin | undefined {
   const newest = history[0]?.document.source.template
@@ -22,8 +23,9 @@ export function findDeployedOrigin(history: readonly StoredRevision[]): Origin |
 }
 
 /**
- * Reads the URLs from the running services, because the domain or port may have changed since the stack was created.
- * @param template undefined for a template from a catalog
+ * Returns the stack's URLs and first-login instructions. The URLs come from the running services, because the
+ * domain or port may have changed since the stack was created.
+ * @param template the built-in template, or undefined if the template came from a catalog
  */
 export function describeFirstVisit(
   stack: string,

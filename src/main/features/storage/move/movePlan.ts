@@ -41,7 +41,10 @@ const refuse = (message: string, hint: string): AppError => new AppError('engine
 const nodeError = (message: string): AppError =>
   new AppError('input.invalid', message, { field: 'node', hint: 'Choose another node.' })
 
-/** @param running the move that repeats its own checks, if any */
+/**
+ * A running move calls this function again to recheck its plan. It passes itself as `running`, so that it
+ * keeps its target volume names and does not count as a conflict.
+ */
 export async function planMove(
   action: MoveAction,
   context: Context,
@@ -74,7 +77,8 @@ export async function planMove(
   const volumes: MoveRecord['volumes'] = []
   const isReserved = (volume: string): boolean =>
     mounts.has(volume) || volumes.some((each) => each.target === volume)
-  // The loop also visits the services that it adds.
+  // Services that share a volume must move together. The loop adds them to `services`, so their volumes are
+  // checked in later iterations.
   for (const { raw } of services.values()) {
     for (const volume of specFacts(raw.Spec).localVolumes) {
       if (
@@ -173,18 +177,18 @@ async function locateService(
       .filter((node) => meetsConstraints(node, constraints))
       .map(({ id }) => id)
     const found = await tools.findVolumes(localVolumes, allowed, signal)
-    // A node that does not respond may have the data.
+    // Keep nodes that did not respond in the list, because they may have the data.
     ids = allowed.filter((id) => found.get(id)?.some(({ name }) => localVolumes.includes(name)) ?? true)
   }
   if (ids.length > 1)
     throw refuse(
       `${Spec.Name} may have data on ${nodeNames(ids, nodes)}, and volumes cannot be merged.`,
-      'Add a constraint for the node that has the current data, then move the service.',
+      'Add a placement constraint that restricts the service to the node with the current data. Then move the service.',
     )
   const node = nodes.get(ids[0] ?? '')
   if (node !== undefined) return node
   throw refuse(
-    `The data of ${Spec.Name} was not found on any node that it may run on.`,
+    `The data of ${Spec.Name} was not found on any node that the service is allowed to run on.`,
     'Check the service’s constraints, or restore a backup.',
   )
 }
@@ -221,7 +225,10 @@ function describeNode({ id, hostname }: SwarmNode, { nodes }: ClusterState): Mov
   return { id, hostname, reference: isUnique ? hostname : id }
 }
 
-/** Inspects the volume, because a spec does not show whether an external volume is a network share. */
+/**
+ * Whether the volume's data must be copied to the target node. The volume itself is inspected, because the
+ * service spec does not show whether an external volume is a network share.
+ */
 async function needsCopy(
   name: string,
   engines: Readonly<Record<Side, Engine>>,
@@ -251,7 +258,7 @@ async function needsCopy(
     return false
   throw refuse(
     `The share ${name} is not set up on ${target.hostname}.`,
-    'Create the volume there with the same options.',
+    'Create a volume with the same name and options on that node.',
   )
 }
 

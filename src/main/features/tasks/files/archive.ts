@@ -10,7 +10,7 @@ import { requestStream } from '../../../core/docker/readRequests.ts'
 import type { TaskContainer } from '../taskContainer.ts'
 import type { ListedFile, Listing } from './listFolder.ts'
 
-/** Bits of Go's os.FileMode. */
+/** Docker reports file modes in the format of Go's `os.FileMode`. These bits give the file type. */
 const GO_MODE_DIR = 2 ** 31
 const GO_MODE_SYMLINK = 2 ** 27
 const pathStat = z.object({
@@ -28,7 +28,10 @@ export interface PathStat {
   readonly bytes: number
 }
 
-/** HEAD /containers/{id}/archive, resolving symlinks. Errors: `engine.notFound` if the path is missing or is in tmpfs or /proc. */
+/**
+ * Returns the type and size of a path in the container, following symlinks. Throws `engine.notFound` if the
+ * path does not exist. The archive API also reports paths in a tmpfs mount or /proc as missing.
+ */
 export async function statPath(
   container: TaskContainer,
   path: string,
@@ -62,7 +65,10 @@ async function requestStat({ engine, id, name }: TaskContainer, path: string, si
   return pathStat.parse(JSON.parse(text || 'null'))
 }
 
-/** A HEAD response has no body, so Docker's error does not name the missing path. */
+/**
+ * Adds the path to a "not found" error. Docker's response to a HEAD request has no body, so it has no
+ * message.
+ */
 function toPathError(error: unknown, name: string, path: string): AppError {
   const appError = toAppError(error, `${path} in ${name}`)
   return appError.code === 'engine.notFound'
@@ -81,7 +87,10 @@ export const readArchive = (
     signal,
   )
 
-/** The archive contains the whole subtree, so reading is limited by size and time. */
+/**
+ * To list a folder, Docker sends an archive of everything in it, including subfolders. Reading stops at these
+ * size and time limits.
+ */
 const MAX_ARCHIVE_BYTES = 256 * 2 ** 20
 const LIST_TIMEOUT_MS = 20_000
 
@@ -104,7 +113,7 @@ export async function listArchive(
   let isTruncated = false
   for await (const entry of tar) {
     const segments = entry.header.name.split('/').filter((part) => part !== '' && part !== '.')
-    // Entries are prefixed with the folder's name, except in the root folder.
+    // Docker prefixes each entry with the name of the listed folder, unless that folder is `/`.
     const relative = resolvedPath === '/' ? segments : segments.slice(1)
     const [name, ...nestedSegments] = relative
     if (name === undefined) self = fileOf('.', entry.header)
@@ -120,7 +129,7 @@ export async function listArchive(
     files: await resolveLinks(container, path, [...files.values()], signal),
     self,
     missing: isTruncated
-      ? 'This listing is incomplete. Without a shell, Docker has to send the folder’s entire contents. Enter the path of a subfolder.'
+      ? 'This listing is incomplete. The folder is too large to list without a shell in the container, because Docker has to send its entire contents. Enter the path of a subfolder.'
       : null,
   }
 }

@@ -1,4 +1,4 @@
-// The actions that restrict the swarm ports to the nodes and remove the restriction.
+// Actions that add and remove the firewall rules that let only the swarm's nodes reach the swarm ports.
 import { AppError } from '../../../../../shared/errors.ts'
 import type { FollowPlan } from '../../../../core/actions/acceptedAction.ts'
 import { consequence, formatList, pluralize } from '../../../../core/actions/consequence.ts'
@@ -23,7 +23,10 @@ import { formatScriptCommand, getRestrictCommands, getTrialSeconds } from './res
 const getCommands = ({ ready, dataPathPort, lines }: RestrictionPlan): string[] =>
   getRestrictCommands(String(getTrialSeconds(ready.length)), String(dataPathPort), lines)
 
-/** Node connections are available only after the cluster state has loaded. */
+/**
+ * Returns a function that connects to a node. Waits for the cluster state first, because node connections
+ * depend on it.
+ */
 async function loadNodeHostGetter(tools: ActionTools, signal: AbortSignal): Promise<GetNodeHost> {
   await tools.clusterState(signal)
   return (id, deadline) => tools.nodeHost(id, deadline)
@@ -64,7 +67,7 @@ export const restrictPorts = defineAction<'cluster.restrictPorts'>({
       consequences: [
         consequence(
           'ok',
-          `Ports 2377, 7946 and ${plan.dataPathPort} accept traffic only from the nodes, also after a reboot.`,
+          `Ports 2377, 7946 and ${plan.dataPathPort} accept traffic only from the nodes. The rules persist across reboots.`,
           `Node addresses: ${formatList(addresses, 12)}. SSH and published ports are not affected.`,
         ),
         ...(extras.length > 0 ? [consequence('hold', `Also allowed: ${extras.join(', ')}.`)] : []),
@@ -81,7 +84,7 @@ export const restrictPorts = defineAction<'cluster.restrictPorts'>({
       confirm: plan.isUpdate ? 'Update rules' : 'Restrict ports',
       destructive: false,
       typedName: null,
-      note: 'Undone automatically if the network test fails.',
+      note: 'Swarmdeck tests the network afterward, and reverts the change if the test fails.',
     }
   },
   run: async (action, { engine, tools, signal }) => {
@@ -135,7 +138,7 @@ export const unrestrictPorts = defineAction<'cluster.unrestrictPorts'>({
       const summary = `Removed the rules from ${pluralize(count, 'node')}`
       if (failures.length === 0) return summary
       throw new AppError('engine.failed', `${summary}, but not from ${describeFailures(failures)}.`, {
-        hint: `Try again, or run this command there as root: ${removeCommand}`,
+        hint: `Try again, or run this command as root on each remaining node: ${removeCommand}`,
       })
     })
     const target = { kind: 'cluster', id: null, name: tools.connection.name } as const
